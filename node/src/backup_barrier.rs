@@ -9,12 +9,7 @@ use hansard_domain::ShardId;
 use tokio::sync::OwnedRwLockWriteGuard;
 use tokio::time::{Instant, sleep_until, timeout_at};
 
-use crate::{
-    member::ClusterMember,
-    raft::RecordHead,
-    shard::{Replica, ShardHost},
-    sync::Mutex,
-};
+use crate::{member::ClusterMember, raft::RecordHead, shard::Replica, sync::Mutex};
 
 /// The maximum length of a pause, even if the caller disappears. It allows for two round trips between distant offices,
 /// and a commit.
@@ -56,12 +51,12 @@ pub(crate) struct ShardPosition {
 }
 
 impl BackupBarrier {
-    /// Pauses all shards that this node leads. Pass the same `id` to `release` to resume them.
+    /// Pauses all open shards that this node leads. Pass the same `id` to `release` to resume them.
     ///
     /// # Errors
     /// Returns the reason why the shards cannot be paused. The caller may retry.
     #[expect(clippy::disallowed_methods, reason = "ends at its deadline")]
-    pub(crate) async fn hold(self: &Arc<Self>, host: &ShardHost, id: u64) -> Result<Vec<ShardPosition>, String> {
+    pub(crate) async fn hold(self: &Arc<Self>, node: &ClusterMember, id: u64) -> Result<Vec<ShardPosition>, String> {
         let since = Instant::now();
         let until = since + MAX_PAUSE;
         {
@@ -72,7 +67,10 @@ impl BackupBarrier {
             // Waiting for a shard already delays its writes, so set the cooldown now in case the call is cancelled.
             state.not_before = Some(until + MAX_PAUSE * COOLDOWN_FACTOR);
         }
-        let led = host.shards().into_iter().filter_map(|shard| host.replica(shard));
+        // Shards that are still forming hold no rooms, and may never get a quorum.
+        let open: BTreeSet<ShardId> =
+            node.view().iter().flat_map(|view| view.places()).map(|place| place.shard).collect();
+        let led = node.replicas().filter(|replica| open.contains(&replica.id()));
         let led = led.filter(|replica| replica.leadership().borrow().serving);
         let held = timeout_at(until, try_join_all(led.map(hold))).await;
         let held = held.unwrap_or_else(|_| Err("timed out waiting for in-flight writes".to_owned()));

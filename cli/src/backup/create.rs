@@ -1,28 +1,28 @@
-//! Takes a backup of a running cluster.
+//! Takes one backup of a running cluster.
 //!
-//! A full backup copies each shard's rows from any replica, and then its Raft log up to the backup point: a moment at
-//! which all shards were briefly paused (`Cut`). The log is copied while the rows are still arriving, since nodes may
-//! purge it before the rows are done. An incremental backup copies only the log up to a later backup point. Each backup
+//! A full backup copies each shard's rows from any replica, and then its Raft log up to the [`BackupPoint`]. The log is
+//! copied while the rows are still arriving, since nodes may purge it before the rows are done. An incremental backup
+//! copies only the log up to a later backup point, and the whole log of a shard that was added meanwhile. Each backup
 //! lists the content erased since the previous backup.
 
+use std::collections::BTreeMap;
 use std::time::Duration;
 
 use anyhow::{Context, Result, bail};
 use bytes::Bytes;
-use data_encoding::HEXLOWER;
 use futures_util::{StreamExt, TryStreamExt, stream};
 use hansard_domain::ShardId;
+use hansard_domain::part::Part;
 use hansard_node::rebuild::takes_backups;
-use hansard_objects::ObjectsError;
-use hansard_record::{ConsistentPoint, Record, RecordError, ShardRows};
+use hansard_record::{Record, RecordError, ShardRows};
 use hansard_storage::{BackupKey, ChunkHead, LogEntry};
 use tokio::sync::{Mutex, watch};
 
+use super::erasures;
 use super::manifest::{Manifest, Shard};
-use super::pack::{PackWriter, Part, Throttle};
+use super::pack::{PackWriter, StoredObject, Throttle};
+use super::point::{BackupPoint, shards_of};
 use super::repository::Repository;
-use super::{erasures, keys};
-use crate::exit::Failure;
 
 /// The number of shards whose rows are copied concurrently, so that a slow shard does not delay the others.
 const ROW_CONCURRENCY: usize = 4;
@@ -35,24 +35,24 @@ const LOG_POLL_INTERVAL: Duration = Duration::from_secs(5);
 /// The maximum number of attempts to copy a shard's rows, from different replicas.
 const MAX_ATTEMPTS: usize = 5;
 
-pub(super) struct BackupJob<'a> {
+/// One backup in progress.
+pub(super) struct BackupRun<'a> {
     pub(super) record: &'a Record,
     pub(super) repository: &'a Repository,
     pub(super) throttle: Throttle,
-    /// The age of a chain after which the next backup is a full backup.
-    pub(super) full_every: Duration,
+    pub(super) key: Option<BackupKey>,
 }
 
-/// One backup in progress.
-struct BackupRun<'a> {
-    record: &'a Record,
-    repository: &'a Repository,
-    throttle: &'a Throttle,
-    key: Option<BackupKey>,
+/// A full backup whose rows have been copied.
+pub(super) struct FullCopy {
+    id: String,
+    /// The forced failovers as of the start of the backup.
+    failovers: BTreeMap<ShardId, u64>,
+    shards: Vec<ShardCopy>,
 }
 
 /// The point from which a new backup must list erasures. Earlier backups list those before it.
-enum ErasureBaseline<'a> {
+pub(super) enum ErasureBaseline<'a> {
     /// The repository has no backups.
     Nothing,
     /// The newest backup lists the erasures up to its backup point.
@@ -64,7 +64,9 @@ enum ErasureBaseline<'a> {
 /// The progress of copying one shard.
 struct ShardCopy {
     shard: ShardId,
-    rows: Vec<Part>,
+    rows: Vec<StoredObject>,
+    /// Whether the log is copied from its first entry.
+    from_start: bool,
     /// The index of the last Raft log entry copied.
     index: u64,
     log: PackWriter,
@@ -72,93 +74,8 @@ struct ShardCopy {
 
 const FAILED_OVER: &str = "a shard was failed over during this backup; run the backup again";
 
-impl BackupJob<'_> {
-    /// Takes an incremental backup, or a full backup if one is requested, is due, or is the only option.
-    ///
-    /// `last` is the newest backup, if it is known to be intact. Without it the store is searched, which is slow if
-    /// there are many backups.
-    pub(super) async fn take(&self, full: bool, last: Option<Manifest>) -> Result<Manifest> {
-        let cluster = self.record.cluster().await?;
-        let is_intact = last.is_some();
-        let newest = match last {
-            Some(last) => Some(last),
-            None => match self.repository.newest().await {
-                // A damaged backup must not prevent the next backup.
-                Err(error) if !error.is::<ObjectsError>() => {
-                    tracing::warn!(error = format!("{error:#}"), "falling back to a full backup");
-                    return self.start(None).await?.full(cluster, &ErasureBaseline::Unknown, None).await;
-                }
-                found => found?,
-            },
-        };
-        let Some(newest) = newest else {
-            return self.start(None).await?.full(cluster, &ErasureBaseline::Nothing, None).await;
-        };
-        if newest.cluster != cluster {
-            let what = format!(
-                "{} contains backups of cluster {}, but this is cluster {cluster}",
-                self.repository.objects.location(),
-                newest.cluster
-            );
-            let advice = "use a separate --store for each cluster; a restored cluster counts as a new one";
-            return Err(Failure::refused(format!("{what}: {advice}")).into());
-        }
-        let run = self.start(newest.cluster_key.as_deref()).await?;
-        if run.predates_failover(&newest).await? {
-            return run.full(cluster, &ErasureBaseline::Unknown, None).await;
-        }
-        let baseline = ErasureBaseline::Until(&newest);
-        // A new cluster key starts a new chain, so that the old key can be retired when the old chains expire.
-        if full || run.cluster_key() != newest.cluster_key {
-            return run.full(cluster, &baseline, Some(&newest)).await;
-        }
-        if !is_intact {
-            // An incremental backup could not be restored if its chain has a missing object.
-            let lost = match self.repository.first_missing_object(&newest).await {
-                Err(error) if !error.is::<ObjectsError>() => Some(format!("{error:#}")),
-                lost => lost?,
-            };
-            if let Some(lost) = lost {
-                tracing::warn!(
-                    lost,
-                    backup = newest.id,
-                    "the latest backup is no longer restorable; falling back to a full backup"
-                );
-                return run.full(cluster, &baseline, None).await;
-            }
-        }
-        let cut = self.record.consistent_point().await?;
-        let first = self.repository.read(&newest.chain, &newest.chain).await;
-        // The chain's age is measured by the nodes' clocks. If they were ahead when the chain began, the age is
-        // negative and a new chain starts.
-        let age_us = first.ok().and_then(|first| u64::try_from(cut.at_us - first.until_us).ok());
-        if age_us.is_none_or(|age_us| Duration::from_micros(age_us) >= self.full_every) {
-            return run.full(cluster, &baseline, Some(&newest)).await;
-        }
-        match run.increment(&newest, &cut).await {
-            Err(error) if is_purged(&error) => {
-                tracing::info!(%error, "falling back to a full backup");
-                run.full(cluster, &baseline, None).await
-            }
-            taken => taken,
-        }
-    }
-
-    /// Deletes backups older than `keep`, and returns their number.
-    pub(super) async fn prune(&self, keep: Duration, newest: &Manifest) -> Result<usize> {
-        // Nodes of earlier releases do not report the trusted cluster time, so use the newest backup's time.
-        let trusted_now_us = self.record.trusted_time_us().await?.unwrap_or(newest.until_us);
-        self.repository.prune(keep, trusted_now_us).await
-    }
-
-    async fn start(&self, previous_key: Option<&str>) -> Result<BackupRun<'_>> {
-        let key = keys::fetch(self.record, previous_key).await?;
-        Ok(BackupRun { record: self.record, repository: self.repository, throttle: &self.throttle, key })
-    }
-}
-
 impl BackupRun<'_> {
-    fn cluster_key(&self) -> Option<String> {
+    pub(super) fn cluster_key(&self) -> Option<String> {
         self.key.as_ref().map(|key| key.cluster_key().to_string())
     }
 
@@ -167,58 +84,91 @@ impl BackupRun<'_> {
     }
 
     /// Whether `backup` may contain entries that a later forced failover discarded. Such a backup cannot be continued.
-    async fn predates_failover(&self, backup: &Manifest) -> Result<bool> {
+    pub(super) async fn predates_failover(&self, backup: &Manifest) -> Result<bool> {
         let is_before = |(shard, term): (&ShardId, &u64)| backup.shard(*shard).is_ok_and(|copy| copy.term < *term);
         Ok(self.record.failovers().await?.iter().any(is_before))
     }
 
     /// Takes an incremental backup: the log from `previous` up to the backup point.
-    async fn increment(&self, previous: &Manifest, cut: &ConsistentPoint) -> Result<Manifest> {
+    pub(super) async fn increment(&self, previous: &Manifest, point: &BackupPoint) -> Result<Manifest> {
         if self.predates_failover(previous).await? {
             bail!(FAILED_OVER);
         }
-        let id = self.repository.next_id(Some(&previous.chain)).await?;
-        let mut manifest =
-            Manifest::new((&previous.chain, &id), Some(previous.id.clone()), previous.cluster.clone(), cut);
-        manifest.cluster_key = self.cluster_key();
-        let shards = stream::iter(previous.shard_ids()?).map(|shard| {
-            let prefix = format!("{}/{id}", previous.chain);
-            async move {
-                let (rows, index) = (Vec::new(), previous.shard(shard)?.index);
-                let mut copy = ShardCopy { shard, rows, index, log: self.log(&prefix, shard) };
-                let position = cut.shards.get(&shard).with_context(|| format!("shard {shard} no longer exists"))?;
-                self.follow(&mut copy, position.index).await?;
-                anyhow::Ok(copy)
-            }
-        });
-        let shards: Vec<ShardCopy> = shards.buffer_unordered(LOG_CONCURRENCY).try_collect().await?;
-        for copy in shards {
-            let (shard, copied) = self.finish_shard(copy, cut, &ErasureBaseline::Until(previous)).await?;
-            manifest.shards.insert(shard, copied);
+        if !point.continues(previous)? {
+            bail!("this worker may no longer read all shards of backup {}", previous.id);
         }
+        let id = self.repository.next_id(Some(&previous.chain)).await?;
+        let prefix = format!("{}/{id}", previous.chain);
+        let shards =
+            point.shards_after(previous).into_iter().map(|(shard, index)| self.log_copy(&prefix, shard, index));
+        let manifest = point.manifest((&previous.chain, &id), Some(previous.id.clone()), previous.cluster.clone())?;
+        self.complete(manifest, shards.collect(), point, &ErasureBaseline::Until(previous)).await
+    }
+
+    /// Takes a full backup, when there is no chain to extend meanwhile.
+    pub(super) async fn full(&self, cluster: String, baseline: &ErasureBaseline<'_>) -> Result<Manifest> {
+        Ok(self.end_full(self.begin_full().await?, cluster, baseline).await?.0)
+    }
+
+    /// Does the slow half of a full backup.
+    pub(super) async fn begin_full(&self) -> Result<FullCopy> {
+        let id = self.repository.next_id(None).await?;
+        let failovers = self.record.failovers().await?;
+        Ok(FullCopy { shards: self.copy_all_rows(&id).await?, id, failovers })
+    }
+
+    /// Completes a full backup, and also returns its backup point.
+    pub(super) async fn end_full(
+        &self,
+        copy: FullCopy,
+        cluster: String,
+        baseline: &ErasureBaseline<'_>,
+    ) -> Result<(Manifest, BackupPoint)> {
+        let FullCopy { id, failovers, mut shards } = copy;
+        let point = BackupPoint::take(self.record, self.repository.part).await?;
+        if self.record.failovers().await? != failovers {
+            bail!(FAILED_OVER);
+        }
+        for shard in point.own_shards() {
+            if !shards.iter().any(|copy| copy.shard == shard) {
+                shards.push(self.log_copy(&format!("{id}/{id}"), shard, None));
+            }
+        }
+        let manifest = point.manifest((&id, &id), None, cluster)?;
+        Ok((self.complete(manifest, shards, &point, baseline).await?, point))
+    }
+
+    /// Copies the shards' logs up to the backup point, and writes the manifest.
+    async fn complete(
+        &self,
+        mut manifest: Manifest,
+        shards: Vec<ShardCopy>,
+        point: &BackupPoint,
+        baseline: &ErasureBaseline<'_>,
+    ) -> Result<Manifest> {
+        let added =
+            point.rooms.iter().filter(|room| shards.iter().any(|copy| copy.from_start && copy.shard == room.id));
+        self.repository.check_confinement(added).await?;
+        let shards = stream::iter(shards).map(|copy| self.finish_shard(copy, point, baseline));
+        manifest.shards = shards.buffer_unordered(LOG_CONCURRENCY).try_collect().await?;
+        manifest.cluster_key = self.cluster_key();
+        manifest.site = (self.repository.part != Part::ONLY).then(|| self.record.site().to_owned());
         self.repository.write(&manifest).await?;
         Ok(manifest)
     }
 
-    /// Copies the rows of all shards, and their Raft logs up to now.
+    /// Copies the rows of this process's shards, and their Raft logs up to now.
     async fn copy_all_rows(&self, id: &str) -> Result<Vec<ShardCopy>> {
-        let shards = self.record.shards().await?;
         let (all, (ended, mut is_ended)) = (Mutex::new(Vec::<ShardCopy>::new()), watch::channel(false));
-        let copied = &all;
         let rows = async {
-            let each = stream::iter(shards).map(|shard| async move {
-                let copy = self.rows(id, shard, 0).await?;
-                copied.lock().await.push(copy);
-                anyhow::Ok(())
-            });
-            let done = each.buffer_unordered(self.throttle.concurrency(ROW_CONCURRENCY)).try_collect::<()>().await;
+            let done = self.copy_missing_rows(id, &all).await;
             ended.send_replace(true);
             done
         };
         // This loop is never cancelled, since stopping within a batch would leave a hole in the copied log.
         let logs = async {
             while tokio::time::timeout(LOG_POLL_INTERVAL, is_ended.wait_for(|ended| *ended)).await.is_err() {
-                for copy in copied.lock().await.iter_mut() {
+                for copy in all.lock().await.iter_mut() {
                     self.follow_or_restart(id, copy).await?;
                 }
             }
@@ -233,41 +183,30 @@ impl BackupRun<'_> {
         Ok(copied)
     }
 
-    /// Takes a full backup. Also extends the previous chain to the same backup point, so that point-in-time restore has
-    /// no gap.
-    async fn full(
-        &self,
-        cluster: String,
-        baseline: &ErasureBaseline<'_>,
-        previous: Option<&Manifest>,
-    ) -> Result<Manifest> {
-        let id = self.repository.next_id(None).await?;
-        let failovers = self.record.failovers().await?;
-        let copied = self.copy_all_rows(&id).await?;
-        let cut = self.record.consistent_point().await?;
-        if self.record.failovers().await? != failovers {
-            bail!(FAILED_OVER);
+    /// Copies rows until `copied` has all of this process's shards, including those that are added meanwhile.
+    async fn copy_missing_rows(&self, id: &str, copied: &Mutex<Vec<ShardCopy>>) -> Result<()> {
+        loop {
+            let rooms = self.record.room_shard_list().await?;
+            let done: Vec<ShardId> = copied.lock().await.iter().map(|copy| copy.shard).collect();
+            let mut missing = shards_of(self.repository.part, &rooms);
+            missing.retain(|shard| !done.contains(shard));
+            if missing.is_empty() {
+                return Ok(());
+            }
+            self.repository.check_confinement(rooms.iter().filter(|room| missing.contains(&room.id))).await?;
+            let each = stream::iter(missing).map(|shard| async move {
+                let copy = self.rows(id, shard, 0).await?;
+                copied.lock().await.push(copy);
+                anyhow::Ok(())
+            });
+            each.buffer_unordered(self.throttle.concurrency(ROW_CONCURRENCY)).try_collect::<()>().await?;
         }
-        let mut manifest = Manifest::new((&id, &id), None, cluster, &cut);
-        manifest.cluster_key = self.cluster_key();
-        for mut copy in copied {
-            let position =
-                cut.shards.get(&copy.shard).with_context(|| format!("shard {} no longer exists", copy.shard))?;
-            self.follow(&mut copy, position.index).await?;
-            let (shard, copied) = self.finish_shard(copy, &cut, baseline).await?;
-            manifest.shards.insert(shard, copied);
-        }
-        self.repository.write(&manifest).await?;
-        if let Some(previous) = previous
-            && let Err(error) = self.increment(previous, &cut).await
-        {
-            tracing::info!(%error, "point-in-time restore is not possible between the last two backups");
-        }
-        Ok(manifest)
     }
 
-    fn log(&self, prefix: &str, shard: ShardId) -> PackWriter {
-        self.writer(format!("{prefix}/{shard}-log"))
+    /// Starts a copy of a shard's log after `index`, or from its first entry.
+    fn log_copy(&self, prefix: &str, shard: ShardId, index: Option<u64>) -> ShardCopy {
+        let log = self.writer(format!("{prefix}/{shard}-log"));
+        ShardCopy { shard, rows: Vec::new(), from_start: index.is_none(), index: index.unwrap_or(0), log }
     }
 
     async fn follow_or_restart(&self, id: &str, copy: &mut ShardCopy) -> Result<()> {
@@ -305,12 +244,12 @@ impl BackupRun<'_> {
         let first = rows.next().await?.with_context(|| format!("shard {shard} has no rows"))?;
         let mark =
             head(shard, &first)?.mark.with_context(|| format!("the rows of shard {shard} arrived out of order"))?;
-        let mut copy = ShardCopy { shard, rows: Vec::new(), index: mark.index, log: writer("log") };
+        let mut copy = ShardCopy { shard, rows: Vec::new(), from_start: false, index: mark.index, log: writer("log") };
         let (ended, mut is_ended) = watch::channel(false);
         let rows = async {
-            let parts = self.pack_chunks(shard, first, rows, writer("rows")).await?;
+            let objects = self.pack_chunks(shard, first, rows, writer("rows")).await?;
             ended.send_replace(true);
-            anyhow::Ok(parts)
+            anyhow::Ok(objects)
         };
         let log = async {
             while tokio::time::timeout(LOG_POLL_INTERVAL, is_ended.wait_for(|ended| *ended)).await.is_err() {
@@ -318,8 +257,8 @@ impl BackupRun<'_> {
             }
             anyhow::Ok(())
         };
-        let (parts, ()) = tokio::try_join!(rows, log)?;
-        copy.rows = parts;
+        let (objects, ()) = tokio::try_join!(rows, log)?;
+        copy.rows = objects;
         Ok(copy)
     }
 
@@ -329,14 +268,14 @@ impl BackupRun<'_> {
         first: Bytes,
         mut rows: ShardRows,
         mut writer: PackWriter,
-    ) -> Result<Vec<Part>> {
+    ) -> Result<Vec<StoredObject>> {
         let (mut chunk, mut number) = (first, 0);
         loop {
             let head = head(shard, &chunk)?;
             if head.number != number {
                 bail!("the rows of shard {shard} arrived out of order");
             }
-            writer.add(&chunk, self.throttle).await?;
+            writer.add(&chunk, &self.throttle).await?;
             let next = rows.next().await?;
             match next {
                 Some(_) if head.last => bail!("the rows of shard {shard} arrived out of order"),
@@ -367,44 +306,32 @@ impl BackupRun<'_> {
                         copy.index + 1
                     );
                 }
-                copy.log.add(&frame, self.throttle).await?;
+                copy.log.add(&frame, &self.throttle).await?;
                 copy.index = entry.index;
             }
         }
         Ok(())
     }
 
-    /// Makes a shard's copy durable, and returns its part of the manifest.
+    /// Completes a shard's copy, makes it durable, and returns its entry for the manifest.
     async fn finish_shard(
         &self,
-        copy: ShardCopy,
-        cut: &ConsistentPoint,
+        mut copy: ShardCopy,
+        point: &BackupPoint,
         baseline: &ErasureBaseline<'_>,
     ) -> Result<(String, Shard)> {
-        let ShardCopy { shard, rows, index, log } = copy;
-        let position = &cut.shards[&shard];
+        let position = point.describe(copy.shard)?;
+        self.follow(&mut copy, position.index).await?;
+        let ShardCopy { shard, rows, from_start, index, log } = copy;
         if index < position.index {
             bail!("the log of shard {shard} ended at entry {index}, before the backup point");
         }
-        let (term, size) = (position.term, position.size);
-        let from = self.baseline_size(baseline, shard, size).await?;
-        let (erased, held_texts) = erasures::between(self.record, shard, from, size).await?;
-        let avatars = erasures::avatars_between(self.record, shard, from, size).await?;
-        let (root, log) = (HEXLOWER.encode(&position.root), log.finish().await?);
-        Ok((
-            shard.to_string(),
-            Shard {
-                term,
-                index: position.index,
-                size,
-                root,
-                gone: erased,
-                unsaid: held_texts,
-                faces: avatars,
-                rows,
-                log,
-            },
-        ))
+        // Finish the log first, so that its buffer is not held while the erasures are read.
+        let log = log.finish().await?;
+        let from = self.baseline_size(baseline, shard, position.size).await?;
+        let (gone, unsaid) = erasures::between(self.record, shard, from, position.size).await?;
+        let faces = erasures::avatars_between(self.record, shard, from, position.size).await?;
+        Ok((shard.to_string(), Shard { gone, unsaid, faces, from_start, rows, log, ..position }))
     }
 
     /// Returns the audit log size up to which earlier backups list erasures.
@@ -426,7 +353,7 @@ fn head(shard: ShardId, chunk: &[u8]) -> Result<ChunkHead> {
     ChunkHead::read(chunk).with_context(|| format!("received corrupt rows for shard {shard}"))
 }
 
-fn is_purged(error: &anyhow::Error) -> bool {
+pub(super) fn is_purged(error: &anyhow::Error) -> bool {
     matches!(error.downcast_ref(), Some(RecordError::Purged { .. }))
 }
 

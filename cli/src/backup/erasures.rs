@@ -93,8 +93,8 @@ async fn leaves(record: &Record, shard: ShardId, items: &str) -> Result<BTreeMap
 /// Collects the erasures on legal grounds that a repository's backups list after `moment_us`.
 ///
 /// Expiries are not included: they may be due to a wrong clock or rule, and valid ones happen again after the restore.
-/// An unreadable manifest is skipped with a note. `restored` is the backup being restored. A backup whose logs are
-/// further advanced counts as later, regardless of its timestamp.
+/// An unreadable manifest is skipped with a note. `restored` is the backup being restored. A shard whose log is further
+/// advanced counts as later, regardless of its backup's timestamp.
 pub(super) async fn since(
     repository: &Repository,
     restored: &Manifest,
@@ -123,11 +123,13 @@ pub(super) async fn since(
                 continue;
             }
         };
-        let is_further_advanced = manifest.cluster == restored.cluster && manifest.progress() > restored.progress();
-        if manifest.until_us <= moment_us && !is_further_advanced {
-            continue;
-        }
         for (shard, listed) in manifest.shards {
+            let reached = restored.shards.get(&shard).or(restored.others.get(&shard));
+            let is_further_advanced = manifest.cluster == restored.cluster
+                && reached.is_none_or(|reached| (listed.term, listed.index) > (reached.term, reached.index));
+            if manifest.until_us <= moment_us && !is_further_advanced {
+                continue;
+            }
             let erasures = parse_erasures(&shard, listed).with_context(|| {
                 format!("backup {id}, taken at {}, has an invalid list of erasures", format_time(manifest.until_us))
             })?;

@@ -2,7 +2,7 @@
 //! its manifest exists.
 //!
 //! A chain begins with a full backup, and has that backup's id. The incremental backups that follow contain only Raft
-//! log entries, each starting where the previous backup ended.
+//! log entries, each starting where the previous backup ended, or at the start of the log for an added shard.
 
 use std::collections::BTreeMap;
 
@@ -11,7 +11,7 @@ use chrono::{DateTime, NaiveDateTime, SecondsFormat};
 use hansard_domain::ShardId;
 use serde::{Deserialize, Serialize};
 
-use super::pack::Part;
+use super::pack::StoredObject;
 
 const VERSION: u32 = 1;
 
@@ -35,18 +35,34 @@ pub(super) struct Manifest {
     pub(super) until: String,
     /// The backup point in microseconds UTC.
     pub(super) until_us: i64,
+    /// The site of the process that took the backup, if it is one of several parts.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(super) site: Option<String>,
     pub(super) shards: BTreeMap<String, Shard>,
+    /// The positions of the shards that other parts or sites copy, in a backup that contains `meta`.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub(super) others: BTreeMap<String, Shard>,
 }
 
 /// A shard's state at the backup point.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub(super) struct Shard {
     /// The term and index of the last Raft log entry.
     pub(super) term: u64,
     pub(super) index: u64,
-    /// The size and Merkle root of the audit log, against which a restore is verified.
+    /// The size and Merkle root of the audit log, against which a restore is verified. Only a backup that contains
+    /// `meta` has roots.
     pub(super) size: u64,
     pub(super) root: String,
+    /// `None` for `meta`, and in manifests of releases before 0.4.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(super) ordinal: Option<usize>,
+    /// The sites to which the shard is confined, if any.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub(super) confined: Vec<String>,
+    /// Whether `log` begins with the shard's first entry, so that the chain needs no rows for it.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub(super) from_start: bool,
     /// The messages erased or expired since the previous backup. Earlier backups still contain them.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub(super) gone: Vec<ErasedMessages>,
@@ -58,10 +74,10 @@ pub(super) struct Shard {
     pub(super) faces: BTreeMap<String, String>,
     /// The objects with the shard's rows, in a full backup only. The rows must be brought up to date with `log`.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    pub(super) rows: Vec<Part>,
+    pub(super) rows: Vec<StoredObject>,
     /// The objects with the Raft log entries written since the rows or the previous backup.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    pub(super) log: Vec<Part>,
+    pub(super) log: Vec<StoredObject>,
 }
 
 /// Messages of one room that were erased or expired by a single audit log entry.
@@ -89,6 +105,18 @@ pub(super) struct ErasedHeldTexts {
     pub(super) ground: Option<String>,
 }
 
+impl Shard {
+    /// Returns the shard's name for messages.
+    pub(super) fn name(&self) -> String {
+        let name = self.ordinal.map_or_else(|| "?".to_owned(), |ordinal| ordinal.to_string());
+        if self.confined.is_empty() { name } else { format!("{name} (confined to {})", self.confined.join(", ")) }
+    }
+
+    pub(super) fn allows_site(&self, site: &str) -> bool {
+        self.confined.is_empty() || self.confined.iter().any(|allowed| allowed.eq_ignore_ascii_case(site))
+    }
+}
+
 impl Manifest {
     pub(super) const NAME: &'static str = "manifest.json";
 
@@ -109,7 +137,9 @@ impl Manifest {
             level: cut.level,
             until: format_time(cut.at_us),
             until_us: cut.at_us,
+            site: None,
             shards: BTreeMap::new(),
+            others: BTreeMap::new(),
         }
     }
 
@@ -150,13 +180,18 @@ impl Manifest {
             .with_context(|| format!("backup {} does not contain shard {shard}", self.id))
     }
 
-    pub(super) fn parts(&self) -> impl Iterator<Item = &Part> {
-        self.shards.values().flat_map(|shard| shard.rows.iter().chain(&shard.log))
+    /// Returns a shard's position at the backup point, whichever process copies the shard.
+    pub(super) fn position(&self, shard: ShardId) -> Result<&Shard> {
+        self.others.get(&shard.to_string()).map_or_else(|| self.shard(shard), Ok)
     }
 
-    /// Returns the total size of the objects, which is about the disk space that a restore needs.
-    pub(super) fn bytes(&self) -> u64 {
-        self.parts().map(|part| part.bytes).fold(0, u64::saturating_add)
+    /// Returns the positions of all shards by id, whichever process copies them.
+    pub(super) fn positions(&self) -> impl Iterator<Item = (&String, &Shard)> {
+        self.shards.iter().chain(&self.others)
+    }
+
+    pub(super) fn objects(&self) -> impl Iterator<Item = &StoredObject> {
+        self.shards.values().flat_map(|shard| shard.rows.iter().chain(&shard.log))
     }
 
     /// Returns the sum of the shards' Raft log indexes. This orders a cluster's backups without relying on any clock.

@@ -1,39 +1,54 @@
 //! `hansard backup`: takes, lists and verifies backups, and restores a backup as a new cluster.
 
+mod catalog;
+#[cfg(test)]
+mod catalog_tests;
 mod create;
+mod cursors;
 mod erasures;
+mod job;
 mod keys;
+mod layout;
+mod list;
 mod manifest;
 mod pack;
+mod parts;
+mod plan;
+mod point;
 mod recover;
 mod recover_office;
 mod repository;
 mod restore;
 pub(crate) mod schedule;
 mod scratch;
+mod store_args;
+#[cfg(test)]
+mod testing;
+mod verify;
 
 use std::path::PathBuf;
-use std::sync::Arc;
 use std::time::Duration;
 
 use anyhow::{Context, Result};
 use chrono::Utc;
 use clap::{Args, Subcommand};
+use hansard_domain::part::Part;
 use hansard_domain::restored;
 use hansard_node::NodeConfig;
-use hansard_node::rebuild::RestoreOptions;
+use hansard_node::rebuild::{RestoreOptions, RestorePlan};
 use hansard_runtime::telemetry;
-use hansard_storage::{KeyFile, KeySource};
 
-use self::create::BackupJob;
-use self::manifest::{Manifest, format_time, moment};
-use self::pack::Throttle;
+use self::catalog::Catalog;
+use self::job::BackupJob;
+use self::manifest::format_time;
+use self::plan::{PlanArgs, PlanFile};
 pub(crate) use self::recover::{RecoverArgs, run as recover};
 pub(crate) use self::recover_office::{RecoverOfficeArgs, run as recover_office};
-use self::repository::Repository;
+use self::store_args::{PointArgs, StoreArgs, StoresArgs};
+use self::verify::VerifyArgs;
 use crate::exit::{Exit, Failure};
 use crate::os::descriptors;
-use crate::output::{Output, print, render};
+use crate::output::{Output, print};
 use crate::parse::duration;
 use crate::settings::node::OfflineNodeArgs;
 use crate::settings::worker::WorkerArgs;
@@ -51,13 +66,18 @@ pub(crate) enum BackupCommand {
     /// List the backups in a store, and the cluster key of each full backup.
     List {
         #[command(flatten)]
-        place: StoreArgs,
+        places: StoresArgs,
         /// The output format.
         #[arg(long, value_enum, default_value_t)]
         output: Output,
     },
     /// Test a backup: restore it to a temporary directory, verify every shard, and delete the copy.
     Verify(Box<VerifyArgs>),
+    /// Plan a restore on several nodes at once, and print the plan.
+    ///
+    /// Save the output as a file, and pass it to `hansard backup restore --plan` on each of the nodes. Use each plan
+    /// for only one restore, because it determines the id of the new cluster.
+    Plan(Box<PlanArgs>),
     /// Restore a backup as the first node of a new cluster.
     ///
     /// WARNING: the new cluster does not contain messages or other changes made after the restore point. Existing
@@ -67,17 +87,10 @@ pub(crate) enum BackupCommand {
     /// Then start the other nodes with empty data directories and with the first node in their `seeds`; they receive
     /// their replicas automatically. Finally, restart all routers.
     ///
+    /// With --plan, run this on each node of the plan instead, and start all of them.
+    ///
     /// If the backup is encrypted, the node's `cluster_key` file must contain the backup's key.
     Restore(Box<RestoreArgs>),
-}
-
-/// The location of the backups.
-#[derive(Debug, Args)]
-pub(crate) struct StoreArgs {
-    /// The backup store: a directory, or s3://BUCKET/PREFIX?region=REGION&endpoint=URL. S3 credentials are read from
-    /// AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or from AWS_SHARED_CREDENTIALS_FILE.
-    #[arg(long, value_name = "PLACE")]
-    store: String,
 }
 
 #[derive(Debug, Args)]
@@ -99,31 +112,12 @@ pub(crate) struct CreateArgs {
 }
 
 #[derive(Debug, Args)]
-pub(crate) struct VerifyArgs {
-    #[command(flatten)]
-    place: StoreArgs,
-    /// The backup's id [default: the latest backup].
-    #[arg(value_name = "ID")]
-    id: Option<String>,
-    /// A directory with enough free space for a temporary copy of all data [default: the system's temporary directory].
-    #[arg(long, value_name = "DIR")]
-    scratch: Option<PathBuf>,
-    /// The cluster key file. It need not exist unless the backup is encrypted. Without this option, only the checksums
-    /// of an encrypted backup are verified.
-    #[arg(long, env = "HANSARD_CLUSTER_KEY", value_name = "FILE")]
-    cluster_key: Option<PathBuf>,
-}
-
-#[derive(Debug, Args)]
 pub(crate) struct RestoreArgs {
     #[command(flatten)]
-    place: StoreArgs,
-    /// The backup's id [default: the latest backup].
-    #[arg(long, value_name = "ID", conflicts_with = "moment")]
-    id: Option<String>,
-    /// Restore to this point in time, according to the nodes' clocks, such as 2026-12-20T14:02:00Z.
-    #[arg(long, value_name = "TIME", value_parser = moment)]
-    moment: Option<i64>,
+    point: PointArgs,
+    /// Restore only this node's share of the shards, following a file from `hansard backup plan`.
+    #[arg(long, value_name = "FILE", conflicts_with_all = ["id", "moment"])]
+    plan: Option<PathBuf>,
     /// Also apply the erasures recorded in this other backup store, so that erased messages do not reappear. Use it if
     /// later backups went to another store, for example after an earlier restore. Can be repeated.
     #[arg(long, value_name = "PLACE")]
@@ -172,8 +166,9 @@ pub(crate) async fn run(command: BackupCommand) -> Result<Exit> {
     descriptors::raise();
     match command {
         BackupCommand::Create(args) => create(*args).await,
-        BackupCommand::List { place, output } => list(&Repository::open(&place.store)?, output).await,
-        BackupCommand::Verify(args) => verify(*args).await,
+        BackupCommand::List { places, output } => list::run(&places.store, output).await,
+        BackupCommand::Verify(args) => verify::run(*args).await,
+        BackupCommand::Plan(args) => plan::run(*args).await,
         BackupCommand::Restore(args) => restore(*args).await,
     }
 }
@@ -184,122 +179,80 @@ const CLOCK_TOLERANCE: Duration = Duration::from_secs(60);
 /// The age of a chain after which `backup create` takes a full backup.
 const FULL_EVERY: Duration = Duration::from_secs(86_400);
 
+/// The interval between the incremental backups that `backup create` takes during a full backup.
+const INCREMENT_EVERY: Duration = Duration::from_secs(60);
+
 async fn create(args: CreateArgs) -> Result<Exit> {
     let (record, telemetry) = args.common.connect()?;
     let _telemetry = telemetry::init(&telemetry, "hansard-worker", "backup")?;
-    let repository = Repository::open(&args.place.store)?;
+    let repository = args.place.open()?;
     let job = BackupJob {
         record: &record,
         repository: &repository,
-        throttle: Throttle::new(args.pace),
+        pace: args.pace,
+        every: INCREMENT_EVERY,
         full_every: FULL_EVERY,
+        worker: None,
     };
     let taken = job.take(args.full, None).await?;
-    print::line(&format!("{} contains all changes acknowledged up to {}", taken.id, taken.until))?;
+    let (id, until) = (&taken.id, &taken.until);
+    if repository.part == Part::ONLY && taken.others.is_empty() {
+        print::line(&format!("{id} contains all changes acknowledged up to {until}"))?;
+    } else {
+        print::line(&format!(
+            "{id} contains only some of the shards, up to {until}; see `hansard backup list` for complete backups"
+        ))?;
+    }
     if let Some(keep) = args.keep {
-        job.prune(keep, &taken).await.context("the backup succeeded, but expired backups could not be deleted")?;
+        job.prune(keep, taken).await.0.context("the backup succeeded, but expired backups could not be deleted")?;
     }
-    Ok(Exit::Ok)
-}
-
-async fn list(repository: &Repository, output: Output) -> Result<Exit> {
-    let chains = repository.chains().await?;
-    let mut rows = Vec::new();
-    for (chain, backups) in &chains {
-        for (id, listed) in backups.iter().filter(|(_, listed)| listed.is_complete) {
-            let kind = if id == chain { "full" } else { "increment" };
-            let mut json = serde_json::json!({"id": id, "kind": kind, "chain": chain, "bytes": listed.bytes});
-            let mut key = String::new();
-            // Only full backups show their key: a store can have tens of thousands of incremental manifests to read.
-            if id == chain {
-                key = match repository.read(chain, id).await {
-                    Ok(full) => full.cluster_key.unwrap_or_else(|| "none".to_owned()),
-                    Err(_) => "unknown".to_owned(),
-                };
-                json["key"] = key.as_str().into();
-            }
-            if output == Output::Json {
-                print::line(&json.to_string())?;
-            }
-            rows.push(vec![id.clone(), kind.to_owned(), listed.bytes.to_string(), key]);
-        }
-    }
-    if output == Output::Table {
-        render::table(&["backup", "kind", "bytes", "key"], rows)?;
-    }
-    Ok(Exit::Ok)
-}
-
-async fn verify(args: VerifyArgs) -> Result<Exit> {
-    let repository = Arc::new(Repository::open(&args.place.store)?);
-    let target = repository.find(args.id.as_deref(), None).await?;
-    if target.cluster_key.is_some() && args.cluster_key.is_none() {
-        return verify_checksums(&repository, target).await;
-    }
-    let keys = match args.cluster_key.map(|file| KeyFile(file).keyring()).transpose() {
-        // The supplied restore drills pass a key file whether or not the cluster has one.
-        Err(_) if target.cluster_key.is_none() => None,
-        keys => keys.with_context(|| format!("backup {} is encrypted, so it needs the nodes' key file", target.id))?,
-    };
-    let folder = scratch::folder(&args.scratch.unwrap_or_else(std::env::temp_dir))?;
-    let config = NodeConfig { keys: keys.map(Arc::new), ..NodeConfig::new("verify", "verify", &folder) };
-    let (id, until) = (target.id.clone(), target.until.clone());
-    let restored = restore::restore(repository, target, None, &config, None).await;
-    // The directory is empty now, unless another verification is using it.
-    let _ = std::fs::remove_dir(&folder);
-    let entries = restored?.entries;
-    print::line(&format!("{id} is valid: verified {entries} audit log entries, up to {until}"))?;
-    Ok(Exit::Ok)
-}
-
-/// Checks an encrypted backup and the backups it depends on, as far as possible without the key.
-async fn verify_checksums(repository: &Repository, target: Manifest) -> Result<Exit> {
-    let mut parts = Vec::new();
-    for backup in repository.lineage(target.clone()).await? {
-        parts.extend(backup.shards.into_values().flat_map(|shard| shard.rows.into_iter().chain(shard.log)));
-    }
-    for part in &parts {
-        pack::check(part, &repository.objects.read(&part.name).await?)?;
-    }
-    eprintln!(
-        "warning: the backup is encrypted with cluster key {}. Its audit log was not verified, and a restore was not \
-         tested; pass --cluster-key to do both",
-        target.cluster_key.unwrap_or_default()
-    );
-    let (id, files, until) = (target.id, parts.len(), target.until);
-    print::line(&format!("{id} is complete: verified only the checksums of {files} encrypted files, up to {until}"))?;
     Ok(Exit::Ok)
 }
 
 async fn restore(args: RestoreArgs) -> Result<Exit> {
     let by = args.by.names()?;
     let config = args.node.config()?;
-    let repository = Arc::new(Repository::open(&args.place.store)?);
-    let target = repository.find(args.id.as_deref(), args.moment).await?;
-    let until_us = args.moment.unwrap_or(target.until_us);
-    let moment = args.moment.filter(|moment_us| *moment_us < target.until_us);
+    let file = args.plan.as_deref().map(PlanFile::read).transpose()?;
+    let plan = file.as_ref().map(PlanFile::plan).transpose()?;
+    let PointArgs { places, id, moment } = &args.point;
+    let catalog = Catalog::open(&places.store).await?;
+    let point = match &file {
+        // A node may lack the stores of other nodes' shards. Its own are checked once `meta` is restored.
+        Some(file) => catalog.find(Some(&file.backup), None, &|_| false).await?.at(file.moment_us),
+        None => catalog.find(id.as_deref(), *moment, &|_| true).await?,
+    };
+    let until_us = point.until_us();
     warn_if_in_future(until_us);
-    let mut erased = erasures::since(&repository, &target, until_us).await?;
-    for place in &args.erased_in {
-        erased.extend(erasures::since(&Repository::open(place)?, &target, until_us).await?);
-    }
-    let source = format!("backup {}", target.id);
-    let end_tokens = args.by.revokes_tokens();
-    // The decisions that `meta` recorded since the backup are lost, and even the newest backup may be a day old.
-    let lacks_decisions = true;
+    let mut erased = catalog.erasures_since(&point).await?;
+    erased.extend(Catalog::open(&args.erased_in).await?.erasures_since(&point).await?);
     let options = RestoreOptions {
-        source,
+        source: format!("backup {}", point.manifest.id),
         by,
         until_us: Some(until_us),
         now_us: 0,
-        revoke_tokens: end_tokens,
+        revoke_tokens: args.by.revokes_tokens(),
         erasures: erased,
-        lacks_decisions,
+        // The decisions that `meta` recorded since the backup are lost, and even the newest backup may be a day old.
+        lacks_decisions: true,
     };
-    let restored = restore::restore(repository, target, moment, &config, Some(options)).await?;
-    print::line(&format!("restored {} audit log entries, up to {}", restored.entries, format_time(until_us)))?;
-    print_next_steps(&restored.cluster.unwrap_or_default(), &config)?;
+    let (entries, cluster) = restore::restore(&catalog, &point, &config, plan.clone(), options).await?;
+    print::line(&format!("restored {entries} audit log entries, up to {}", format_time(until_us)))?;
+    match plan.filter(|plan| plan.nodes.len() > 1) {
+        Some(plan) => print_remaining_nodes(&plan, &config)?,
+        None => print_next_steps(&cluster.to_string(), &config)?,
+    }
     Ok(Exit::Ok)
+}
+
+fn print_remaining_nodes(plan: &RestorePlan, config: &NodeConfig) -> Result<()> {
+    let others: Vec<&str> = plan.nodes.iter().map(|node| &*node.name).filter(|name| *name != config.name).collect();
+    print::line(&format!(
+        "{} has its share of cluster {}. The cluster is incomplete until the same plan is restored on {}. Then start \
+         all nodes, and restart all routers.",
+        config.name,
+        plan.cluster,
+        others.join(", ")
+    ))
 }
 
 /// Warns if the restored state is dated in the future. This is not an error, since the cluster's clocks may have been

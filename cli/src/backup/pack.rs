@@ -30,37 +30,37 @@ const MAX_UPLOADS: usize = 2;
 
 /// A manifest's entry for one stored object.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub(super) struct Part {
+pub(super) struct StoredObject {
     pub(super) name: String,
     pub(super) bytes: u64,
     pub(super) crc32c: u32,
 }
 
-fn damage_message(part: &Part, what: &str) -> String {
-    format!("{} is {what}; use another backup, and check the disk or bucket", part.name)
+fn damage_message(object: &StoredObject, what: &str) -> String {
+    format!("{} is {what}; use another backup, and check the disk or bucket", object.name)
 }
 
 /// Checks an object's size, checksum and format version. This needs no key.
-pub(super) fn check(part: &Part, bytes: &[u8]) -> Result<()> {
-    let damaged = |what: &str| damage_message(part, what);
-    if bytes.len() as u64 != part.bytes || crc32c::crc32c(bytes) != part.crc32c {
-        bail!(damaged(if bytes.len() as u64 == part.bytes { "damaged" } else { "truncated" }));
+pub(super) fn check(object: &StoredObject, bytes: &[u8]) -> Result<()> {
+    let damaged = |what: &str| damage_message(object, what);
+    if bytes.len() as u64 != object.bytes || crc32c::crc32c(bytes) != object.crc32c {
+        bail!(damaged(if bytes.len() as u64 == object.bytes { "damaged" } else { "truncated" }));
     }
     if bytes.len() < HEADER_LEN || &bytes[..MAGIC.len()] != MAGIC {
         bail!(damaged("not a backup file"));
     }
     if bytes[MAGIC.len()] > ENCRYPTED_VERSION {
-        bail!("{} was written by a newer release; restore with that release", part.name);
+        bail!("{} was written by a newer release; restore with that release", object.name);
     }
     Ok(())
 }
 
 /// Verifies an object against its manifest entry, decrypts it if necessary, and returns its frames.
-pub(super) fn open(part: &Part, bytes: &Bytes, keys: Option<&Keyring>) -> Result<Vec<Bytes>> {
-    check(part, bytes)?;
-    let damaged = |what: &str| damage_message(part, what);
+pub(super) fn open(object: &StoredObject, bytes: &Bytes, keys: Option<&Keyring>) -> Result<Vec<Bytes>> {
+    check(object, bytes)?;
+    let damaged = |what: &str| damage_message(object, what);
     let bytes = if bytes[MAGIC.len()] == ENCRYPTED_VERSION {
-        let plaintext = keys.and_then(|keys| BackupKey::decrypt(keys, &part.name, &bytes[HEADER_LEN..]));
+        let plaintext = keys.and_then(|keys| BackupKey::decrypt(keys, &object.name, &bytes[HEADER_LEN..]));
         Bytes::from(plaintext.with_context(|| damaged("damaged, or encrypted with another key"))?)
     } else {
         bytes.clone()
@@ -114,14 +114,14 @@ pub(super) struct PackWriter {
     objects: Objects,
     name: String,
     key: Option<BackupKey>,
-    parts: Vec<Part>,
+    stored: Vec<StoredObject>,
     buffer: Vec<u8>,
     uploads: Vec<JoinHandle<Result<()>>>,
 }
 
 impl PackWriter {
     pub(super) fn new(objects: &Objects, name: String, key: Option<BackupKey>) -> Self {
-        Self { objects: objects.clone(), name, key, parts: Vec::new(), buffer: Vec::new(), uploads: Vec::new() }
+        Self { objects: objects.clone(), name, key, stored: Vec::new(), buffer: Vec::new(), uploads: Vec::new() }
     }
 
     pub(super) async fn add(&mut self, frame: &[u8], throttle: &Throttle) -> Result<()> {
@@ -138,12 +138,16 @@ impl PackWriter {
 
     async fn write(&mut self) -> Result<()> {
         let plaintext = std::mem::take(&mut self.buffer);
-        let name = format!("{}-{:06}", self.name, self.parts.len() + 1);
+        let name = format!("{}-{:06}", self.name, self.stored.len() + 1);
         let bytes = Bytes::from(match &self.key {
             Some(key) => [&MAGIC[..], &[ENCRYPTED_VERSION][..], &key.encrypt(&name, &plaintext)[..]].concat(),
             None => plaintext,
         });
-        self.parts.push(Part { name: name.clone(), bytes: bytes.len() as u64, crc32c: crc32c::crc32c(&bytes) });
+        self.stored.push(StoredObject {
+            name: name.clone(),
+            bytes: bytes.len() as u64,
+            crc32c: crc32c::crc32c(&bytes),
+        });
         if self.uploads.len() >= MAX_UPLOADS {
             self.uploads.remove(0).await??;
         }
@@ -153,14 +157,14 @@ impl PackWriter {
     }
 
     /// Writes the last object, waits until all objects are durable, and returns them.
-    pub(super) async fn finish(mut self) -> Result<Vec<Part>> {
+    pub(super) async fn finish(mut self) -> Result<Vec<StoredObject>> {
         if !self.buffer.is_empty() {
             self.write().await?;
         }
         for written in self.uploads {
             written.await??;
         }
-        Ok(self.parts)
+        Ok(self.stored)
     }
 }
 
@@ -187,14 +191,14 @@ mod tests {
         for frame in &frames {
             writer.add(frame, &Throttle::new(None)).await.unwrap();
         }
-        let parts = writer.finish().await.unwrap();
+        let stored = writer.finish().await.unwrap();
         let mut found = Vec::new();
-        for part in &parts {
-            found.extend(open(part, &objects.read(&part.name).await.unwrap(), None).unwrap());
+        for object in &stored {
+            found.extend(open(object, &objects.read(&object.name).await.unwrap(), None).unwrap());
         }
-        assert!(parts.len() == 3 && found == frames);
-        let intact = objects.read(&parts[0].name).await.unwrap();
-        let why = |bytes: &[u8]| open(&parts[0], &Bytes::copy_from_slice(bytes), None).unwrap_err().to_string();
+        assert!(stored.len() == 3 && found == frames);
+        let intact = objects.read(&stored[0].name).await.unwrap();
+        let why = |bytes: &[u8]| open(&stored[0], &Bytes::copy_from_slice(bytes), None).unwrap_err().to_string();
         assert!(why(&intact[1..]).contains("b/rows-000001 is truncated"));
         let mut damaged = intact.to_vec();
         damaged[4_000_000] ^= 1;
@@ -205,17 +209,17 @@ mod tests {
     fn golden_encrypted_object_opens_only_with_its_key() {
         let hex = include_str!("golden/encrypted.hex").trim_end();
         let bytes = Bytes::from(data_encoding::HEXLOWER.decode(hex.as_bytes()).unwrap());
-        let part = Part { name: "x".to_owned(), bytes: bytes.len() as u64, crc32c: crc32c::crc32c(&bytes) };
+        let object = StoredObject { name: "x".to_owned(), bytes: bytes.len() as u64, crc32c: crc32c::crc32c(&bytes) };
         let ring = Keyring::new(hansard_storage::ClusterKey::new([7; 32]));
-        assert_eq!(open(&part, &bytes, Some(&ring)).unwrap(), ["ab"]);
-        assert!(open(&part, &bytes, None).is_err());
+        assert_eq!(open(&object, &bytes, Some(&ring)).unwrap(), ["ab"]);
+        assert!(open(&object, &bytes, None).is_err());
     }
 
     #[test]
     fn golden_object_decodes_into_frames() {
         let mut bytes = b"HANSARDB\x01".to_vec();
         bytes.extend_from_slice(b"\0\0\0\x02ab\0\0\0\0");
-        let part = Part { name: "x".to_owned(), bytes: bytes.len() as u64, crc32c: crc32c::crc32c(&bytes) };
-        assert_eq!(open(&part, &bytes.into(), None).unwrap(), ["ab", ""]);
+        let object = StoredObject { name: "x".to_owned(), bytes: bytes.len() as u64, crc32c: crc32c::crc32c(&bytes) };
+        assert_eq!(open(&object, &bytes.into(), None).unwrap(), ["ab", ""]);
     }
 }

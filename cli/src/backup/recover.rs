@@ -7,14 +7,14 @@ use std::path::PathBuf;
 use anyhow::Result;
 use chrono::Utc;
 use clap::Args;
-use hansard_domain::ShardId;
 use hansard_domain::meta::{MetaView, NodeState};
-use hansard_node::rebuild::{Rebuild, RestoreOptions, SurvivingCopy, SurvivingData};
+use hansard_domain::{ClusterId, ShardId};
+use hansard_node::rebuild::{Rebuild, RestoreOptions, RestorePlan, SurvivingCopy, SurvivingData};
 use hansard_runtime::OsEntropy;
 use tokio::task::block_in_place;
 
 use super::manifest::format_time;
-use super::restore::discard;
+use super::restore::{discard, refusal};
 use super::{Operators, print_next_steps, warn_if_in_future};
 use crate::exit::{Exit, Failure};
 use crate::os::descriptors;
@@ -59,6 +59,8 @@ pub(crate) async fn run(args: RecoverArgs) -> Result<Exit> {
         );
         return Err(Failure::refused(what).into());
     }
+    // Only the node's site matters for this check, so the ids are arbitrary.
+    RestorePlan::single(&config, ClusterId::default(), 0).placement(&remains.view).map_err(refusal)?;
     warn_if_in_future(remains.shards.values().filter_map(|left| left.newest_us).max().unwrap_or_default());
     let bytes = remains.bytes()?;
     let confirmation_code = confirmation_code(&remains);
@@ -152,6 +154,12 @@ fn print_remains(remains: &SurvivingData, folders: &[PathBuf]) -> Result<()> {
     let missing_nodes: Vec<&str> = missing_nodes.map(|row| row.info.name.as_str()).collect();
     if !missing_nodes.is_empty() {
         print::line(&format!("missing nodes: {}", missing_nodes.join(", ")))?;
+    }
+    if remains.unlisted > 0 && remains.shards.get(&ShardId::META).is_some_and(|meta| !meta.has_quorum) {
+        print::line(&format!(
+            "added shards that this copy of meta does not list as open: {}. They are left out, with any rooms",
+            remains.unlisted
+        ))?;
     }
     Ok(())
 }

@@ -9,9 +9,11 @@ use std::time::Duration;
 use anyhow::{Context, Result, bail};
 use chrono::{DateTime, NaiveDateTime, TimeDelta, Utc};
 use futures_util::{StreamExt, TryStreamExt, stream};
-use hansard_objects::{Credentials, ObjectInfo, Objects, ObjectsError};
+use hansard_domain::part::Part;
+use hansard_objects::{Credentials, Location, ObjectInfo, Objects, ObjectsError};
 use hansard_runtime::{Entropy, OsEntropy};
 
+use super::layout;
 use super::manifest::{Manifest, format_time};
 use super::pack::create;
 use crate::exit::Failure;
@@ -21,12 +23,15 @@ const ID_TIME_FORMAT: &str = "%Y%m%dT%H%M%S%.3fZ";
 /// A backup that still has no manifest after this time is considered abandoned.
 const ABANDONED_AFTER: Duration = Duration::from_secs(86_400);
 
-/// The number of objects deleted concurrently. A day of backups has tens of thousands, and no backup is taken during
-/// pruning.
+/// The number of objects deleted concurrently. A day of backups has tens of thousands.
 const DELETE_CONCURRENCY: usize = 32;
 
+/// The chains of one part.
 pub(crate) struct Repository {
     pub(super) objects: Objects,
+    /// The store that all parts share.
+    pub(super) store: Location,
+    pub(super) part: Part,
 }
 
 /// A backup as it appears in a listing of the store's objects.
@@ -80,9 +85,16 @@ fn chains(found: Vec<ObjectInfo>) -> Chains {
 }
 
 impl Repository {
-    /// Opens the repository. For a bucket, this sends no request yet.
+    /// Opens the top level of a store. For a bucket, this sends no request yet.
     pub(crate) fn open(place: &str) -> Result<Self> {
-        Ok(Self { objects: Objects::open_tidy(&place.parse()?, Credentials::from_environment)? })
+        let store = place.parse()?;
+        Ok(Self { objects: Objects::open_tidy(&store, Credentials::from_environment)?, store, part: Part::ONLY })
+    }
+
+    /// Opens a part of the same store.
+    pub(super) fn of_part(&self, part: Part) -> Result<Self> {
+        let objects = Objects::open_tidy(&layout::location(&self.store, part), Credentials::from_environment)?;
+        Ok(Self { objects, store: self.store.clone(), part })
     }
 
     /// Lists all backups. With a backup per minute there are hundreds of thousands of objects, and this takes minutes.
@@ -175,7 +187,7 @@ impl Repository {
         let mut next = Some(&*newest.id);
         while let Some(id) = next {
             let Some(manifest) = chain.get(id) else { return Ok(Some(Manifest::path(&newest.chain, id))) };
-            let lost = manifest.parts().find(|part| sizes.get(&part.name) != Some(&part.bytes));
+            let lost = manifest.objects().find(|object| sizes.get(&object.name) != Some(&object.bytes));
             if let Some(lost) = lost {
                 return Ok(Some(lost.name.clone()));
             }
@@ -310,7 +322,7 @@ mod tests {
     use super::*;
     use crate::backup::erasures;
     use crate::backup::manifest::{ErasedMessages, Shard};
-    use crate::backup::pack::Part;
+    use crate::backup::pack::StoredObject;
 
     const SHARD: ShardId = ShardId::from_bytes([2; 16]);
 
@@ -380,18 +392,8 @@ mod tests {
             let mut manifest = Manifest::new((chain, id), after, "c".to_owned(), &cut);
             let (part, bytes) = (format!("{chain}/{id}/log-000001"), Bytes::from_static(b"abc"));
             repository.objects.create(&part, bytes).await.unwrap();
-            let log = vec![Part { name: part, bytes: 3, crc32c: 0 }];
-            let shard = Shard {
-                term: 1,
-                index: *index,
-                size: 0,
-                root: "".into(),
-                gone: vec![],
-                unsaid: vec![],
-                faces: [].into(),
-                rows: vec![],
-                log,
-            };
+            let log = vec![StoredObject { name: part, bytes: 3, crc32c: 0 }];
+            let shard = Shard { term: 1, index: *index, log, ..Shard::default() };
             manifest.shards.insert(SHARD.to_string(), shard);
             repository.write(&manifest).await.unwrap();
             before = Some((*id).to_owned());

@@ -1,5 +1,6 @@
 //! Rebuilds a cluster's state from a backup, and compares each shard's audit log with the root hash in the manifest.
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
 
@@ -7,16 +8,17 @@ use anyhow::{Context, Result, bail};
 use chrono::Utc;
 use data_encoding::HEXLOWER;
 use futures_util::{StreamExt, stream};
-use hansard_domain::ShardId;
+use hansard_domain::meta::MetaView;
+use hansard_domain::{ClusterId, ShardId};
 use hansard_node::NodeConfig;
-use hansard_node::rebuild::{Rebuild, RestoreOptions};
+use hansard_node::rebuild::{Rebuild, RebuildError, RestoreOptions, RestorePlan};
 use hansard_runtime::OsEntropy;
 use hansard_storage::Keyring;
 use tokio::task::{JoinSet, block_in_place};
 
+use super::catalog::{Catalog, RestorePoint, Source};
 use super::keys;
-use super::manifest::Manifest;
-use super::pack::{Part, open};
+use super::pack::{StoredObject, open};
 use super::repository::Repository;
 use crate::exit::Failure;
 use crate::output::progress::with_progress;
@@ -27,47 +29,97 @@ const SHARD_CONCURRENCY: usize = 2;
 /// The number of objects read ahead for each shard.
 const READ_AHEAD: usize = 3;
 
-pub(super) struct Restored {
-    /// The total number of audit log entries.
-    pub(super) entries: u64,
-    /// The cluster's new id, or `None` if the backup was only verified.
-    pub(super) cluster: Option<String>,
+/// Chooses the room shards to rebuild, given the restored state of `meta`.
+type Choice<'a> = &'a dyn Fn(&Rebuild, &MetaView) -> Result<Vec<ShardId>>;
+
+/// What the tasks of a restore share.
+struct Loader {
+    rebuild: Rebuild,
+    point: RestorePoint,
+    ring: Option<Arc<Keyring>>,
 }
 
-/// Restores a backup, up to `moment_us` if given. Without `options` the backup is only verified, and the restored data
-/// is deleted.
+/// Restores this node's shards, which are all shards unless there is a plan. Returns the number of audit log entries
+/// and the new cluster id.
 pub(super) async fn restore(
-    repository: Arc<Repository>,
-    target: Manifest,
-    moment_us: Option<i64>,
+    catalog: &Catalog,
+    point: &RestorePoint,
     config: &NodeConfig,
-    options: Option<RestoreOptions>,
-) -> Result<Restored> {
-    let lineage = repository.lineage(target).await?;
-    lineage.iter().try_for_each(|backup| keys::require(backup, config.keys.as_deref()))?;
-    let shards = lineage[lineage.len() - 1].shard_ids()?;
-    let bytes = lineage.iter().map(Manifest::bytes).fold(0, u64::saturating_add);
-    let lineage: Arc<[Manifest]> = lineage.into();
-    let rebuild = Arc::new(block_in_place(|| Rebuild::begin(config, bytes, &OsEntropy))?);
-    let (done, count) = (AtomicUsize::new(0), shards.len());
-    let result = restore_shards(&repository, &lineage, &rebuild, config.keys.as_ref(), shards, moment_us, &done);
-    let result = with_progress(result, || format!("restored {} of {count} shards", done.load(Ordering::Relaxed))).await;
-    let rebuild = Arc::into_inner(rebuild).context("a shard is still being restored")?;
-    let entries = match result {
-        Ok(entries) => entries,
+    plan: Option<RestorePlan>,
+    options: RestoreOptions,
+) -> Result<(u64, ClusterId)> {
+    let (rebuild, entries, _) =
+        load(catalog, point, config, plan, &|rebuild, view| Ok(rebuild.own_shards(view).map_err(refusal)?)).await?;
+    let options = RestoreOptions { now_us: Utc::now().timestamp_micros(), ..options };
+    Ok((entries, block_in_place(|| rebuild.finish(&options, &OsEntropy))?))
+}
+
+/// Restores `meta` and the chosen room shards, and deletes them again. Returns the number of audit log entries, and
+/// those room shards.
+pub(super) async fn verify(
+    catalog: &Catalog,
+    point: &RestorePoint,
+    config: &NodeConfig,
+    choose: &dyn Fn(&MetaView) -> Vec<ShardId>,
+) -> Result<(u64, Vec<ShardId>)> {
+    let (rebuild, entries, shards) = load(catalog, point, config, None, &|_, view| Ok(choose(view))).await?;
+    block_in_place(|| rebuild.abandon())?;
+    Ok((entries, shards))
+}
+
+/// Rebuilds `meta` first, because only it says which shards existed at the restore point and where they may be stored.
+async fn load(
+    catalog: &Catalog,
+    point: &RestorePoint,
+    config: &NodeConfig,
+    plan: Option<RestorePlan>,
+    choose: Choice<'_>,
+) -> Result<(Rebuild, u64, Vec<ShardId>)> {
+    let (meta, meta_bytes) = sources(catalog, point, config, &[ShardId::META]).await?;
+    let rebuild = block_in_place(|| match plan {
+        Some(plan) => Rebuild::begin_planned(config, meta_bytes, plan, &OsEntropy),
+        None => Rebuild::begin(config, meta_bytes, &OsEntropy),
+    })?;
+    let loader = Arc::new(Loader { rebuild, point: point.clone(), ring: config.keys.clone() });
+    let result = async {
+        let entries = restore_shards(&loader, meta, &AtomicUsize::new(0)).await?;
+        let shards = choose(&loader.rebuild, &block_in_place(|| loader.rebuild.view())?)?;
+        let (rooms, bytes) = sources(catalog, point, config, &shards).await?;
+        loader.rebuild.check_space(meta_bytes.saturating_add(bytes))?;
+        let (done, count) = (AtomicUsize::new(0), shards.len());
+        let progress = || format!("restored {} of {count} shards", done.load(Ordering::Relaxed));
+        anyhow::Ok((entries + with_progress(restore_shards(&loader, rooms, &done), progress).await?, shards))
+    };
+    let result = result.await;
+    let Loader { rebuild, .. } = Arc::into_inner(loader).context("a shard is still being restored")?;
+    match result {
+        Ok((entries, shards)) => Ok((rebuild, entries, shards)),
         Err(error) => {
             discard(rebuild);
-            return Err(error);
+            Err(error)
         }
-    };
-    let cluster = block_in_place(|| match options {
-        Some(options) => {
-            let options = RestoreOptions { now_us: Utc::now().timestamp_micros(), ..options };
-            rebuild.finish(&options, &OsEntropy).map(|cluster| Some(cluster.to_string()))
-        }
-        None => rebuild.abandon().map(|()| None),
-    })?;
-    Ok(Restored { entries, cluster })
+    }
+}
+
+/// Finds the backups of `shards`, and checks that their keys are available. Also returns their total size, which is
+/// about the disk space that they need.
+async fn sources(
+    catalog: &Catalog,
+    point: &RestorePoint,
+    config: &NodeConfig,
+    shards: &[ShardId],
+) -> Result<(BTreeMap<ShardId, Source>, u64)> {
+    let (sources, mut bytes) = (catalog.sources(point, shards).await?, 0);
+    for (shard, source) in &sources {
+        source.lineage.iter().try_for_each(|backup| keys::require(backup, config.keys.as_deref()))?;
+        bytes = source.objects(*shard).map(|object| object.bytes).fold(bytes, u64::saturating_add);
+    }
+    Ok((sources, bytes))
+}
+
+/// Converts the error about a confined shard that no node may hold.
+pub(super) fn refusal(confined: RebuildError) -> Failure {
+    Failure::refused(confined.to_string())
 }
 
 /// Deletes an unfinished rebuild, since it takes up space and may be unencrypted.
@@ -77,30 +129,15 @@ pub(super) fn discard(rebuild: Rebuild) {
     }
 }
 
-/// Restores all shards, and returns the total number of audit log entries. No task is left running on return: a write
-/// into a directory that is being emptied would abort the process before the error is printed.
-async fn restore_shards(
-    repository: &Arc<Repository>,
-    lineage: &Arc<[Manifest]>,
-    rebuild: &Arc<Rebuild>,
-    ring: Option<&Arc<Keyring>>,
-    shards: Vec<ShardId>,
-    moment_us: Option<i64>,
-    done: &AtomicUsize,
-) -> Result<u64> {
+/// Restores shards, and returns the total number of audit log entries. No task is left running on return: a write into
+/// a directory that is being emptied would abort the process before the error is printed.
+async fn restore_shards(loader: &Arc<Loader>, shards: BTreeMap<ShardId, Source>, done: &AtomicUsize) -> Result<u64> {
     let (mut waiting, mut tasks, mut entries) = (shards.into_iter(), JoinSet::new(), 0);
     loop {
         while tasks.len() < SHARD_CONCURRENCY
-            && let Some(shard) = waiting.next()
+            && let Some((shard, source)) = waiting.next()
         {
-            tasks.spawn(restore_shard(
-                repository.clone(),
-                lineage.clone(),
-                rebuild.clone(),
-                ring.cloned(),
-                shard,
-                moment_us,
-            ));
+            tasks.spawn(restore_shard(loader.clone(), shard, source));
         }
         match tasks.join_next().await {
             None => return Ok(entries),
@@ -117,45 +154,40 @@ async fn restore_shards(
 }
 
 /// Restores one shard, and returns the size of its audit log.
-async fn restore_shard(
-    repository: Arc<Repository>,
-    lineage: Arc<[Manifest]>,
-    rebuild: Arc<Rebuild>,
-    ring: Option<Arc<Keyring>>,
-    shard: ShardId,
-    moment_us: Option<i64>,
-) -> Result<u64> {
-    let first = lineage[0].shard(shard)?;
-    if first.rows.is_empty() {
-        bail!("backup {} is damaged: it has no rows for shard {shard}", lineage[0].id);
-    }
-    let mut rows = block_in_place(|| rebuild.rows(shard))?;
-    let mut parts = read(&repository, ring.clone(), first.rows.clone());
-    while let Some(frames) = parts.next().await {
-        let frames = frames?;
-        block_in_place(|| frames.iter().try_for_each(|chunk| rows.take(chunk)))?;
-    }
-    let mut replay = block_in_place(|| rows.end(moment_us))?;
-    loop {
-        for manifest in lineage.iter() {
-            let mut parts = read(&repository, ring.clone(), manifest.shard(shard)?.log.clone());
-            while let Some(frames) = parts.next().await {
+async fn restore_shard(loader: Arc<Loader>, shard: ShardId, source: Source) -> Result<u64> {
+    let Loader { rebuild, point, ring } = &*loader;
+    let (backup, expected) = (&point.manifest.id, point.manifest.position(shard)?);
+    let first = source.copies(shard).next().map(|first| (first.from_start, first.rows.clone()));
+    let replay = match first {
+        // Entry 0 has only the initial voters.
+        Some((true, _)) => block_in_place(|| rebuild.empty_shard(shard, 1))?,
+        Some((false, objects)) if !objects.is_empty() => {
+            let mut rows = block_in_place(|| rebuild.rows(shard))?;
+            let mut objects = read(&source.repository, ring.clone(), objects);
+            while let Some(frames) = objects.next().await {
                 let frames = frames?;
-                block_in_place(|| frames.into_iter().try_for_each(|entry| replay.take(entry)))?;
+                block_in_place(|| frames.iter().try_for_each(|chunk| rows.take(chunk)))?;
             }
+            block_in_place(|| rows.end())?
+        }
+        _ => bail!("backup {} is damaged: it has no rows for shard {shard}", source.lineage[0].id),
+    };
+    let mut replay = replay.up_to(expected.index, point.moment_us);
+    let log: Vec<StoredObject> = source.copies(shard).flat_map(|copy| copy.log.clone()).collect();
+    loop {
+        let mut objects = read(&source.repository, ring.clone(), log.clone());
+        while let Some(frames) = objects.next().await {
+            let frames = frames?;
+            block_in_place(|| frames.into_iter().try_for_each(|entry| replay.take(entry)))?;
         }
         if !replay.needs_another_pass() {
             break;
         }
     }
     let record = block_in_place(|| replay.end())?;
-    let expected = lineage[lineage.len() - 1].shard(shard)?;
     let same = (record.size, HEXLOWER.encode(&record.root)) == (expected.size, expected.root.clone());
-    if !same && moment_us.is_none() {
-        let what = format!(
-            "the audit log of shard {shard} does not match the state recorded in backup {}",
-            lineage[lineage.len() - 1].id
-        );
+    if !same && point.moment_us.is_none() {
+        let what = format!("the audit log of shard {shard} does not match the state recorded in backup {backup}");
         return Err(
             Failure::refused(format!("{what}: nothing was restored; use another backup, and report this")).into()
         );
@@ -163,16 +195,16 @@ async fn restore_shard(
     Ok(record.size)
 }
 
-/// Streams the frames of `parts` in order, with read-ahead.
+/// Streams the frames of `objects` in order, with read-ahead.
 fn read(
     repository: &Arc<Repository>,
     ring: Option<Arc<Keyring>>,
-    parts: Vec<Part>,
+    objects: Vec<StoredObject>,
 ) -> impl futures_util::Stream<Item = Result<Vec<bytes::Bytes>>> + Unpin + Send + use<> {
     let repository = repository.clone();
-    let read = stream::iter(parts).map(move |part| {
+    let read = stream::iter(objects).map(move |object| {
         let (repository, ring) = (repository.clone(), ring.clone());
-        async move { open(&part, &repository.objects.read(&part.name).await?, ring.as_deref()) }
+        async move { open(&object, &repository.objects.read(&object.name).await?, ring.as_deref()) }
     });
     Box::pin(read.buffered(READ_AHEAD))
 }

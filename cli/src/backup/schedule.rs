@@ -5,14 +5,13 @@ use std::time::{Duration, Instant};
 use anyhow::Result;
 use clap::Args;
 use hansard_node::rebuild::BACKUPS;
-use hansard_record::{Record, RecordError};
+use hansard_record::RecordError;
 use hansard_runtime::telemetry;
 
-use super::StoreArgs;
-use super::create::BackupJob;
+use super::cursors;
+use super::job::BackupJob;
 use super::manifest::Manifest;
-use super::pack::Throttle;
-use super::repository::Repository;
+use super::store_args::StoreArgs;
 use crate::exit::{Exit, Failure, until_stopped};
 use crate::parse::duration;
 use crate::settings::worker::WorkerArgs;
@@ -22,8 +21,8 @@ use crate::settings::worker::WorkerArgs;
 pub(crate) struct ScheduleArgs {
     #[command(flatten)]
     place: StoreArgs,
-    /// A name that distinguishes this schedule from others on the same cluster. Metrics and alerts show it as
-    /// `backup-NAME` [default: the bucket name, or none for a directory].
+    /// A name that distinguishes this schedule from others on the same cluster. Its parts share the name. Metrics and
+    /// alerts show it as `backup-NAME` [default: the bucket name, or none for a directory].
     #[arg(long, value_name = "NAME", value_parser = schedule_name)]
     name: Option<String>,
     /// The interval between backups. A disaster can lose all changes since the last backup.
@@ -56,26 +55,6 @@ fn worker_name(name: Option<&str>, store: &str) -> String {
     name.or_else(bucket).map_or_else(|| BACKUPS.to_owned(), |name| format!("{BACKUPS}-{name}"))
 }
 
-/// Creates a new schedule's cursors, so that an alert fires if it never takes a backup. They replace the cursors that
-/// all schedules shared before schedules had names, and start at the same positions.
-async fn register_cursors(record: &Record, worker: &str) -> Result<(), RecordError> {
-    for shard in record.shards().await? {
-        if record.cursor(worker, shard).await?.is_some() {
-            continue;
-        }
-        let shared = record.cursor(BACKUPS, shard).await?;
-        let reached = match shared {
-            Some(index) => index,
-            None => record.size(shard).await?,
-        };
-        record.move_cursor(worker, shard, reached).await?;
-        if shared.is_some() {
-            record.end_cursor(BACKUPS, shard).await?;
-        }
-    }
-    Ok(())
-}
-
 /// After this many backups the chain is checked for missing objects, which reads all of its manifests.
 const MAX_UNCHECKED_BACKUPS: u32 = 10;
 
@@ -88,18 +67,20 @@ pub(crate) async fn run(args: ScheduleArgs) -> Result<Exit> {
     let worker = worker_name(args.name.as_deref(), &args.place.store);
     let _telemetry = telemetry::init(&telemetry, "hansard-worker", &worker)?;
     let register = async || {
-        let result = register_cursors(&record, &worker).await;
+        let result = cursors::register(&record, &worker).await;
         result
             .inspect_err(|error| tracing::warn!(%error, "cannot register the backup schedule with the cluster yet"))
             .is_ok()
     };
     let mut is_registered = register().await;
-    let repository = Repository::open(&args.place.store)?;
+    let repository = args.place.open()?;
     let job = BackupJob {
         record: &record,
         repository: &repository,
-        throttle: Throttle::new(args.pace),
+        pace: args.pace,
+        every: args.every,
         full_every: args.full_every,
+        worker: Some(&worker),
     };
     let mut ticks = tokio::time::interval(args.every);
     ticks.set_missed_tick_behavior(tokio::time::MissedTickBehavior::Delay);
@@ -108,12 +89,13 @@ pub(crate) async fn run(args: ScheduleArgs) -> Result<Exit> {
         let (mut last, mut checked) = (None, Instant::now());
         loop {
             ticks.tick().await;
+            if checked.elapsed() > check_interval {
+                // Added shards need cursors too.
+                (last, checked, is_registered) = (None, Instant::now(), false);
+            }
             // The nodes may have been unreachable at startup, for example after a power failure.
             is_registered = is_registered || register().await;
-            if checked.elapsed() > check_interval {
-                (last, checked) = (None, Instant::now());
-            }
-            last = match take_and_prune(&job, &worker, args.keep, last).await {
+            last = match take_and_prune(&job, args.keep, last).await {
                 Ok(taken) => Some(taken),
                 // Retrying would give the same error.
                 Err(error) if error.is::<Failure>() || is_restored(&error) => return Err(error),
@@ -131,36 +113,22 @@ fn is_restored(error: &anyhow::Error) -> bool {
     matches!(error.downcast_ref(), Some(RecordError::Restored { .. }))
 }
 
-async fn take_and_prune(job: &BackupJob<'_>, worker: &str, keep: Duration, last: Option<Manifest>) -> Result<Manifest> {
+/// Returns the newest backup.
+async fn take_and_prune(job: &BackupJob<'_>, keep: Duration, last: Option<Manifest>) -> Result<Manifest> {
     let taken = job.take(false, last).await?;
-    tracing::info!(id = taken.id, until = taken.until, "backup completed");
-    // The backup is complete, even if the remaining steps fail.
-    if let Err(error) = move_cursors(job.record, worker, &taken).await {
-        tracing::warn!(error = format!("{error:#}"), "cannot report backup progress; will retry after the next backup");
-    }
     // Only entire chains are deleted, so it is enough to prune when a chain begins.
-    if taken.after.is_none() {
-        match job.prune(keep, &taken).await {
-            Ok(deleted) => tracing::info!(gone = deleted, "deleted expired backups"),
-            Err(error) => tracing::error!(
-                error = format!("{error:#}"),
-                "cannot delete expired backups; will retry after the next full backup"
-            ),
-        }
+    if taken.after.is_some() {
+        return Ok(taken);
     }
-    Ok(taken)
-}
-
-/// Advances the schedule's cursors. An alert fires if they stop advancing.
-async fn move_cursors(record: &Record, worker: &str, taken: &Manifest) -> Result<()> {
-    for shard in taken.shard_ids()? {
-        match record.move_cursor(worker, shard, taken.shard(shard)?.size).await {
-            // The cluster's feature level has no cursors yet.
-            Err(RecordError::Refused { .. }) => return Ok(()),
-            moved => moved?,
-        };
+    let (pruned, newest) = job.prune(keep, taken).await;
+    match pruned {
+        Ok(deleted) => tracing::info!(gone = deleted, "deleted expired backups"),
+        Err(error) => tracing::error!(
+            error = format!("{error:#}"),
+            "cannot delete expired backups; will retry after the next full backup"
+        ),
     }
-    Ok(())
+    Ok(newest)
 }
 
 #[cfg(test)]

@@ -27,7 +27,16 @@ pub(crate) async fn run(node: &ClusterMember) {
             // The node is about to exit, and must not join first.
             return;
         }
-        match decide(&situation) {
+        let decision = match decide(&situation) {
+            // A new `meta` would give the cluster empty shards in place of the restored ones.
+            Decision::Bootstrap(_) if node.store.shards().iter().any(|shard| *shard != ShardId::META) => Decision::Wait(
+                "this node holds restored shards, but no seed has the meta shard: restore and start the first node of \
+                 the restore plan"
+                    .to_owned(),
+            ),
+            decision => decision,
+        };
+        match decision {
             Decision::Bootstrap(nodes) => {
                 if let Err(error) = bootstrap(node, nodes).await {
                     tracing::warn!(%error, "cluster bootstrap failed; retrying");

@@ -1,5 +1,5 @@
 //! The last steps of a rebuild. Each audit log records the restore, rooms skip the seqs that may already have been
-//! issued, the cluster gets a new id and its single node, and the state is moved into place.
+//! issued, the cluster gets a new id and its first nodes, and the state is moved into place.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -10,7 +10,7 @@ use hansard_domain::limits::{MAX_BATCH_COMMANDS, MAX_META_COMMANDS};
 use hansard_domain::meta::compliance::profile_erasure;
 use hansard_domain::meta::identity::social::{self, SocialAction};
 use hansard_domain::meta::identity::{AccountAction, push};
-use hansard_domain::meta::{MetaAction, MetaBatch, MetaCommand, MetaOutcome};
+use hansard_domain::meta::{MetaAction, MetaBatch, MetaCommand, MetaOutcome, MetaView};
 use hansard_domain::restored::Statement;
 use hansard_domain::tree::Hash;
 use hansard_domain::{
@@ -95,32 +95,28 @@ fn unposted(shard: ShardId, rows: &ShardRows, items: &BTreeMap<u64, Hash>) -> Re
 }
 
 impl Rebuild {
-    /// Completes the rebuild and returns the new cluster id. The data directory can then be started as a single-node
-    /// cluster.
+    /// Completes the rebuild and returns the new cluster id. A node can then be started on the data directory.
     ///
     /// # Errors
-    /// Fails if `meta` or another shard is missing, or on a storage error.
+    /// Fails unless the rebuild has exactly `meta` and [this node's shards](Self::own_shards), or on a storage error.
     pub fn finish(self, options: &RestoreOptions, entropy: &dyn Entropy) -> Result<ClusterId, RebuildError> {
-        let cluster = ClusterId::from_bytes(entropy.id());
-        let meta = load(&self.store.shard(ShardId::META)?, self.cache_bytes)?;
-        let Machine::Meta(state, _) = &meta else { unreachable!("META is meta") };
-        let before = state.view().cluster.ok_or_else(|| {
-            RebuildError::Wrong("the meta shard is missing, so the cluster cannot be rebuilt".to_owned())
-        })?;
-        let shards = self.store.shards();
-        if let Some(place) = state.view().places().find(|place| !shards.contains(&place.shard)) {
-            return Err(RebuildError::Wrong(format!(
-                "no data was restored for shard {}: use another backup",
-                place.shard
-            )));
+        let (cluster, view) = (self.plan.cluster, self.view()?);
+        let (own, shards) = (self.own_shards(&view)?, self.store.shards());
+        if let Some(shard) = own.iter().find(|shard| !shards.contains(shard)) {
+            return Err(RebuildError::Wrong(format!("no data was restored for shard {shard}: use another backup")));
         }
+        if let Some(shard) = shards.iter().find(|shard| **shard != ShardId::META && !own.contains(shard)) {
+            return Err(RebuildError::Wrong(format!("shard {shard} does not belong on this node")));
+        }
+        let before = view.cluster.unwrap_or_default();
         let finalizer = Finalizer { rebuild: &self, options, entropy, before, random: entropy.next_u64() };
-        for shard in shards {
-            let store = self.store.shard(shard)?;
-            match shard {
-                ShardId::META => finalizer.cluster(&store, cluster)?,
-                _ => finalizer.rooms(&store)?,
-            }
+        if self.node.id == self.plan.nodes[0].id {
+            finalizer.cluster(&self.store.shard(ShardId::META)?, &view)?;
+        } else {
+            self.store.remove_shard(ShardId::META)?;
+        }
+        for shard in own {
+            finalizer.rooms(&self.store.shard(shard)?)?;
         }
         self.store.flush()?;
         for shard in self.store.shards() {
@@ -302,10 +298,12 @@ impl Finalizer<'_> {
         Ok(found.into_values().collect())
     }
 
-    fn cluster(&self, store: &ShardStore, cluster: ClusterId) -> Result<(), RebuildError> {
+    fn cluster(&self, store: &ShardStore, view: &MetaView) -> Result<(), RebuildError> {
+        let cluster = self.rebuild.plan.cluster;
         let mut machine = load(store, self.rebuild.cache_bytes)?;
         let (_, statement) = self.statement(&machine);
         let mut actions = vec![MetaAction::Restore { cluster, node: self.rebuild.node.clone(), statement }];
+        actions.append(&mut self.rebuild.plan.actions(view)?);
         if self.options.revoke_tokens {
             let not_before_s = self.options.now_us / 1_000_000 - TOKEN_LEEWAY_S;
             let people = ids(&store.rows(), Table::Person)?.into_iter().map(PersonId::from_bytes);

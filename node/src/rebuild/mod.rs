@@ -1,14 +1,18 @@
 //! Rebuilds a cluster's state offline, from a backup or from the surviving disks of its nodes.
 //!
 //! The state is built in a working folder, and moved into the data directory when it is complete. The result is a
-//! single-node cluster that starts a new epoch of the audit log. It has a new cluster id, so that no old node can take
-//! part, and its seqs are above all seqs that were issued before. Other nodes join it with empty directories.
+//! cluster with one replica of each shard, which starts a new epoch of the audit log. It has a new cluster id, so that
+//! no old node can take part, and its seqs are above all seqs that were issued before. Other nodes join it with empty
+//! directories.
+//!
+//! With a [`RestorePlan`], several nodes each rebuild `meta` and their share of the room shards. Only the first keeps
+//! `meta`. The others receive it when they join.
 //!
 //! ```text
 //! let rebuild = Rebuild::begin(&config, bytes, &entropy)?;
 //! let mut rows = rebuild.rows(shard)?;            // for each shard
 //! rows.take(&chunk)?; …
-//! let mut replay = rows.end(until_us)?;
+//! let mut replay = rows.end()?.up_to(index, until_us);
 //! replay.take(entry)?; …
 //! replay.end()?;                                  // the audit log's head, to compare with the original
 //! rebuild.finish(&options, &entropy)?;
@@ -19,6 +23,7 @@
 mod finalize;
 mod lost_office;
 mod overlay;
+mod plan;
 mod precautions;
 mod remains;
 mod replay;
@@ -28,20 +33,23 @@ use std::fs;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-use hansard_domain::ShardId;
 use hansard_domain::level::NEWEST;
-use hansard_domain::meta::NodeInfo;
+use hansard_domain::meta::{MetaView, NodeInfo};
+use hansard_domain::{ClusterId, NodeId, ShardId};
 use hansard_runtime::Entropy;
-use hansard_storage::{Disk, OpenError, Options, RealDisk, RocksOptions, Seams, SnapshotError, Store, StoreError};
+use hansard_storage::{
+    Disk, FreshIdentity, OpenError, Options, RealDisk, RocksOptions, Seams, SnapshotError, Store, StoreError,
+};
 
 pub use finalize::{BACKUPS, Contents, Erasure, RestoreOptions, takes_backups};
 pub use lost_office::{LostChange, OfficeRecovery};
+pub use plan::RestorePlan;
 pub use remains::{SurvivingCopy, SurvivingData};
 pub use replay::{Replay, Rows};
 
 use crate::config::{NodeConfig, fresh_identity};
 use crate::error::RunError;
-use crate::raft::MachineError;
+use crate::raft::{Machine, MachineError};
 
 /// The working folder of a rebuild. It is inside the data directory so that both are on the same disk.
 const WORK_DIR: &str = "rebuilding";
@@ -84,6 +92,11 @@ pub enum RebuildError {
     /// The input is not a valid log of a shard.
     #[error("cannot load the log of shard {shard}: {why}")]
     Log { shard: ShardId, why: String },
+    #[error(
+        "shard {ordinal} is confined to {}, and must not be stored elsewhere: use a node at such a site",
+        sites.join(", ")
+    )]
+    Confined { ordinal: usize, sites: Vec<String> },
     /// A command did not have the expected effect.
     #[error("{0}")]
     Wrong(String),
@@ -118,6 +131,7 @@ pub struct Rebuild {
     store: Store,
     data: PathBuf,
     node: NodeInfo,
+    plan: RestorePlan,
     cache_bytes: usize,
 }
 
@@ -140,6 +154,25 @@ impl Rebuild {
     /// # Errors
     /// Fails if the directory holds a node's data or is unusable, or if the disk is too small.
     pub fn begin(config: &NodeConfig, bytes: u64, entropy: &dyn Entropy) -> Result<Self, RebuildError> {
+        let fresh = fresh_identity(entropy);
+        Self::open(config, bytes, RestorePlan::single(config, ClusterId::from_bytes(entropy.id()), fresh.node), fresh)
+    }
+
+    /// Like [`begin`](Self::begin), for the node of `plan` that has the configured name.
+    ///
+    /// # Errors
+    /// Also fails if the plan has no such node at the configured site.
+    pub fn begin_planned(
+        config: &NodeConfig,
+        bytes: u64,
+        plan: RestorePlan,
+        entropy: &dyn Entropy,
+    ) -> Result<Self, RebuildError> {
+        let node = plan.own_id(config)?;
+        Self::open(config, bytes, plan, FreshIdentity { node, ..fresh_identity(entropy) })
+    }
+
+    fn open(config: &NodeConfig, bytes: u64, plan: RestorePlan, fresh: FreshIdentity) -> Result<Self, RebuildError> {
         Self::check(config, bytes)?;
         let work = config.data.join(WORK_DIR);
         let io = |what: &str| {
@@ -152,7 +185,6 @@ impl Rebuild {
             let _lock = lock.ok_or_else(|| OpenError::Locked(work.clone()))?;
             fs::remove_dir_all(&work).map_err(io("emptying"))?;
         }
-        let fresh = fresh_identity(entropy);
         let rocks = RocksOptions::bounded(config.memory.write_buffers, config.memory.block_cache);
         let options = Options { keys: config.keys.clone(), ..Options::new(&work, fresh) };
         let seams = Seams { fatal: Arc::new(abort), ..Seams::real(&options, rocks) };
@@ -160,13 +192,30 @@ impl Rebuild {
         // The rebuild ends at the newest level, so raise the level now. Nothing is encrypted below the second level, so
         // rows written before the raise would stay unencrypted.
         store.shard(ShardId::META)?.raise_level(NEWEST)?;
-        let node = NodeInfo {
-            id: fresh.node,
-            name: config.name.clone(),
-            site: config.site.clone(),
-            address: config.advertise.clone().unwrap_or_else(|| config.listen.clone()),
-        };
-        Ok(Self { store, data: config.data.clone(), node, cache_bytes: config.memory.shard_cache })
+        let node = plan::node_info(config, fresh.node);
+        Ok(Self { store, data: config.data.clone(), node, plan, cache_bytes: config.memory.shard_cache })
+    }
+
+    /// Returns the state of `meta`, which must have been rebuilt.
+    pub fn view(&self) -> Result<MetaView, RebuildError> {
+        match replay::load(&self.store.shard(ShardId::META)?, self.cache_bytes)? {
+            Machine::Meta(meta, _) if meta.view().cluster.is_some() => Ok(meta.view().clone()),
+            _ => Err(RebuildError::Wrong("the meta shard is missing, so the cluster cannot be rebuilt".to_owned())),
+        }
+    }
+
+    /// Returns the room shards of `view` that this node must rebuild.
+    ///
+    /// # Errors
+    /// Fails if no node of the plan may hold one of the shards.
+    pub fn own_shards(&self, view: &MetaView) -> Result<Vec<ShardId>, RebuildError> {
+        let is_own = |(shard, node): (ShardId, NodeId)| (node == self.node.id).then_some(shard);
+        Ok(self.plan.placement(view)?.into_iter().filter_map(is_own).collect())
+    }
+
+    /// Checks that the disk has room for `bytes` in total, including the data that has been rebuilt so far.
+    pub fn check_space(&self, bytes: u64) -> Result<(), RebuildError> {
+        space::check(&self.data, bytes)
     }
 
     /// Starts loading a shard's rows.

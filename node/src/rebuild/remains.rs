@@ -52,6 +52,8 @@ pub struct SurvivingData {
     pub view: MetaView,
     /// The best surviving copy of each shard.
     pub shards: BTreeMap<ShardId, SurvivingCopy>,
+    /// The number of further shards that `view` does not list. They were still forming, unless `view` is outdated.
+    pub unlisted: usize,
 }
 
 impl SurvivingData {
@@ -110,6 +112,9 @@ impl SurvivingData {
         let missing = || RebuildError::Wrong("none of these directories contains the meta shard".to_owned());
         let meta = shards.get(&ShardId::META).ok_or_else(missing)?;
         let view = view(&stores[meta.at].shard(ShardId::META)?, meta.newest.1)?;
+        let found = shards.len();
+        shards.retain(|shard, _| *shard == ShardId::META || view.place(*shard).is_some());
+        let unlisted = found - shards.len();
         for (shard, copy) in &mut shards {
             copy.count(&voters[shard], &holders[shard]);
             // A replica that is moving back to a node lists the old voters until its log has caught up, so check the
@@ -117,7 +122,7 @@ impl SurvivingData {
             let placed = view.place(*shard).map(|place| place.voters.iter().copied().collect());
             copy.has_quorum &= placed.is_none_or(|placed| is_majority(&holders[shard], &placed));
         }
-        Ok(Self { directories: Vec::new(), stores, view, shards })
+        Ok(Self { directories: Vec::new(), stores, view, shards, unlisted })
     }
 
     /// Returns the id of the node whose directory has index `at`.
@@ -170,7 +175,7 @@ impl SurvivingData {
                 while let Some(chunk) = reader.next_chunk().map_err(damaged)? {
                     rows.take(&chunk)?;
                 }
-                rows.end(None)?
+                rows.end()?
             }
         };
         each_entry(&store, replay.next(), copy.newest.1, &mut |entry| replay.take(entry.encoded()))?;
@@ -433,6 +438,16 @@ mod tests {
         let cluster = rebuild.finish(&options, &OsEntropy).unwrap();
         let again = SurvivingData::open(&[data], None).unwrap();
         assert_eq!((again.view.cluster, again.view.previous_ids), (Some(cluster), vec![CLUSTER]));
+    }
+
+    #[test]
+    fn recovery_leaves_out_shard_that_meta_does_not_list() {
+        let folder = tempfile::tempdir().unwrap();
+        let (meta, members) = ([voters(&[1, 2, 3]), bootstrap_payload()], [voters(&[1, 2, 3])]);
+        let forming = ShardId::from_bytes([6; 16]);
+        let left = killed(folder.path(), 1, &[(ShardId::META, &meta), (SHARD, &members), (forming, &members)]);
+        let surviving = SurvivingData::open(&[left], None).unwrap();
+        assert_eq!((Vec::from_iter(surviving.shards.into_keys()), surviving.unlisted), (vec![ShardId::META, SHARD], 1));
     }
 
     // Promise backups-restore.

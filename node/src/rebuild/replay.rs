@@ -41,17 +41,16 @@ impl Rows {
         self.writer.write(chunk).map_err(|source| RebuildError::Rows { shard: self.store.id(), source })
     }
 
-    /// Finishes loading, and starts the log replay. The replay omits entries that were proposed after `until_us`
-    /// (microseconds UTC).
+    /// Finishes loading, and starts the log replay.
     ///
     /// # Errors
     /// Fails if chunks are missing.
-    pub fn end(self, until_us: Option<i64>) -> Result<Replay, RebuildError> {
+    pub fn end(self) -> Result<Replay, RebuildError> {
         let shard = self.store.id();
         let mark = self.writer.finish().map_err(|source| RebuildError::Rows { shard, source })?;
         let machine = load(&self.store, self.cache_bytes)?;
         let next = mark.index + 1;
-        Ok(Replay::new(self.store, machine, mark, next, until_us))
+        Ok(Replay::new(self.store, machine, mark, next))
     }
 }
 
@@ -82,6 +81,8 @@ pub struct Replay {
     late: Option<LateEntries>,
     /// The index of the last entry to replay, once it is known.
     last: Option<u64>,
+    /// The index of the last entry that belongs to the backup point.
+    end: u64,
 }
 
 /// Tracks entries that appear to have been proposed after the restore point.
@@ -96,11 +97,27 @@ impl Replay {
     pub(super) fn from_empty(store: ShardStore, cache_bytes: usize, first: u64) -> Result<Self, RebuildError> {
         let machine = load(&store, cache_bytes)?;
         let mark = AppliedMark { term: 0, index: 0, membership: encode_stored(&StoredMembership::default()).into() };
-        Ok(Self::new(store, machine, mark, first, None))
+        Ok(Self::new(store, machine, mark, first))
     }
 
-    fn new(store: ShardStore, machine: Machine, mark: AppliedMark, next: u64, until_us: Option<i64>) -> Self {
-        Self { store, machine, mark, next, waiting: Vec::new(), bytes: 0, until_us, late: None, last: None }
+    fn new(store: ShardStore, machine: Machine, mark: AppliedMark, next: u64) -> Self {
+        Self {
+            store,
+            machine,
+            mark,
+            next,
+            waiting: Vec::new(),
+            bytes: 0,
+            until_us: None,
+            late: None,
+            last: None,
+            end: u64::MAX,
+        }
+    }
+
+    /// Omits the entries after `index`, and those proposed after `until_us` (microseconds UTC).
+    pub fn up_to(self, index: u64, until_us: Option<i64>) -> Self {
+        Self { end: index, until_us, ..self }
     }
 
     /// Returns the index of the next entry that the replay needs.
@@ -115,7 +132,7 @@ impl Replay {
     pub fn take(&mut self, frame: Bytes) -> Result<(), RebuildError> {
         let shard = self.store.id();
         let entry = LogEntry::decode(frame).map_err(|error| RebuildError::log(shard, &error))?;
-        if entry.index < self.next || self.last.is_some_and(|last| entry.index > last) {
+        if entry.index < self.next || entry.index > self.last.unwrap_or(self.end) {
             return Ok(());
         }
         if entry.index != self.next && self.late.is_none() {

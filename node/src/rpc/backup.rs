@@ -16,7 +16,7 @@ use tokio::{
 use tokio_stream::wrappers::ReceiverStream;
 use tonic::{Request, Response, Status};
 
-use super::{handshake, params::shard_id, replicas};
+use super::{handshake, params::shard_id, replicas, residency};
 use crate::{backup_barrier, raft::blocking::blocking, state::Node};
 
 const READ_AHEAD_CHUNKS: usize = 4;
@@ -82,11 +82,8 @@ impl BackupService for Backup {
         self.admit(&request)?;
         let node = &self.node;
         backup_barrier::check_offices(&node.member).map_err(Status::unavailable)?;
-        let positions = node
-            .backup_barrier
-            .hold(&node.member.host, request.into_inner().hold)
-            .await
-            .map_err(Status::unavailable)?;
+        let positions =
+            node.backup_barrier.hold(&node.member, request.into_inner().hold).await.map_err(Status::unavailable)?;
         let shards = positions.into_iter().map(|position| wire::HeldShard {
             shard: bytes(position.shard),
             term: position.term,
@@ -110,13 +107,29 @@ impl BackupService for Backup {
         Ok(Response::new(wire::ReleaseShardsResponse { held }))
     }
 
+    async fn read_position(
+        &self,
+        request: Request<wire::ReadPositionRequest>,
+    ) -> Result<Response<wire::ReadPositionResponse>, Status> {
+        self.admit(&request)?;
+        let replica = replicas::serving(&self.node, shard_id(&request.into_inner().shard)?)?;
+        replica.read_index().await.map_err(|error| Status::unavailable(error.to_string()))?;
+        let record_size = replica.progress().record().size;
+        let (term, index) = *replica.progress().applied().borrow();
+        let member = &self.node.member;
+        let now_us = member.clocks.stamp().map_err(|wrong| Status::unavailable(wrong.to_string()))?;
+        Ok(Response::new(wire::ReadPositionResponse { term, index, record_size, now_us, level: member.store.level() }))
+    }
+
     #[expect(clippy::disallowed_methods, reason = "ends with the stream")]
     async fn read_rows(
         &self,
         request: Request<wire::ReadRowsRequest>,
     ) -> Result<Response<Self::ReadRowsStream>, Status> {
         self.admit(&request)?;
-        let replica = replicas::serving(&self.node, shard_id(&request.into_inner().shard)?)?;
+        let shard = shard_id(&request.get_ref().shard)?;
+        residency::admit_reader(request.extensions(), &self.node, shard)?;
+        let replica = replicas::serving(&self.node, shard)?;
         let full = |_| {
             Status::resource_exhausted(format!(
                 "this node is already serving {MAX_READERS} shard backups: try again later"
@@ -157,8 +170,10 @@ impl BackupService for Backup {
 
     async fn read_log(&self, request: Request<wire::ReadLogRequest>) -> Result<Response<Self::ReadLogStream>, Status> {
         self.admit(&request)?;
-        let wire::ReadLogRequest { shard, after, to } = request.into_inner();
-        let replica = replicas::serving(&self.node, shard_id(&shard)?)?;
+        let shard = shard_id(&request.get_ref().shard)?;
+        residency::admit_reader(request.extensions(), &self.node, shard)?;
+        let wire::ReadLogRequest { after, to, .. } = request.into_inner();
+        let replica = replicas::serving(&self.node, shard)?;
         let mut applied = replica.progress().applied();
         let reached = tokio::time::timeout(CATCH_UP_TIMEOUT, applied.wait_for(|(_, index)| *index >= to)).await;
         let Ok(Ok(newest)) = reached.map(|reached| reached.map(|applied| applied.1)) else {

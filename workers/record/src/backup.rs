@@ -23,8 +23,16 @@ use crate::locations::ShardLocations;
 /// Shards pause for at most this long, so waiting longer for a node's response is pointless.
 const HOLD_TIMEOUT: Duration = Duration::from_secs(1);
 
+/// How long to wait for the connections to the nodes before a pause. It allows for a TLS handshake with a distant site.
+const CONNECT_TIMEOUT: Duration = Duration::from_secs(2);
+
 /// How long to wait for the remaining nodes' keys after a response, so that a failed node barely delays a backup.
 const KEY_GRACE: Duration = Duration::from_secs(1);
+
+/// How long to wait for a replica that has capacity for another copy of rows. The other parts of a backup may occupy
+/// all replicas until their shards are copied.
+const BUSY_TIMEOUT: Duration = Duration::from_secs(6 * 3_600);
+const BUSY_RETRY_DELAY: Duration = Duration::from_secs(2);
 
 /// A stream that is silent for this long is abandoned, so that another replica can be read.
 const IDLE_TIMEOUT: Duration = Duration::from_secs(20);
@@ -38,7 +46,7 @@ pub struct ShardPosition {
     pub index: u64,
     /// The number of entries in the audit log.
     pub size: u64,
-    /// The Merkle root of those entries.
+    /// The Merkle root of those entries. Empty if the shard was not paused.
     pub root: Bytes,
 }
 
@@ -119,8 +127,13 @@ impl Record {
         locations: &ShardLocations,
     ) -> Result<Result<ConsistentPoint, String>, RecordError> {
         let hold = RandomState::new().build_hasher().finish();
+        let clients = locations.addresses().map(|address| Ok((address, self.backup_client(address)?)));
+        let clients: BTreeMap<&str, Client> = clients.collect::<Result<_, RecordError>>()?;
+        // Connect first, with a call that has no effect. Across a WAN, the handshakes would use up most of the pause.
+        join_all(clients.values().map(|client| release(client.clone(), hold, CONNECT_TIMEOUT))).await;
         let until = Instant::now() + HOLD_TIMEOUT;
-        let mut requests: FuturesUnordered<_> = locations.addresses().map(|address| self.hold(address, hold)).collect();
+        let mut requests: FuturesUnordered<_> =
+            clients.iter().map(|(address, client)| pause(client.clone(), address, hold)).collect();
         let (shards, mut held) = (locations.shards(), Vec::new());
         let (mut point, mut why) = (ConsistentPoint { at_us: 0, level: 0, shards: BTreeMap::new() }, Vec::new());
         let mut refused = Ok(());
@@ -155,7 +168,7 @@ impl Record {
             }));
         }
         // Each node confirms that it led its shards throughout the pause, so no shard had two leaders.
-        let released = join_all(held.iter().map(|address| self.release(address, hold))).await;
+        let released = join_all(held.iter().map(|address| release(clients[address].clone(), hold, HOLD_TIMEOUT))).await;
         refused?;
         let missing = shards.iter().filter(|shard| !point.shards.contains_key(shard)).count();
         if missing > 0 {
@@ -171,42 +184,72 @@ impl Record {
         Ok(Ok(point))
     }
 
-    async fn hold<'a>(
-        &self,
-        address: &'a str,
-        hold: u64,
-    ) -> Result<Result<(&'a str, wire::HoldShardsResponse), String>, RecordError> {
-        let mut client = self.backup_client(address)?;
-        match client.hold_shards(wire::HoldShardsRequest { hold }).await {
-            Ok(response) => Ok(Ok((address, response.into_inner()))),
-            Err(status) if is_retryable(&status) => Ok(Err(format!("{address}: {}", status.message()))),
-            Err(status) => Err(refused(address, &status)),
+    /// Returns a position for each of `shards` that includes all changes acknowledged before the call. The shards are
+    /// not paused, so the positions are not from the same moment.
+    ///
+    /// # Errors
+    /// Fails if a shard has no leader within the retry timeout, if its leader runs a release before 0.4, or if the
+    /// certificate is refused.
+    pub async fn current_positions(&self, shards: &[ShardId]) -> Result<ConsistentPoint, RecordError> {
+        let mut point = ConsistentPoint { at_us: 0, level: 0, shards: BTreeMap::new() };
+        for &shard in shards {
+            let wire::ReadPositionResponse { term, index, record_size, now_us, level } = self.position(shard).await?;
+            (point.at_us, point.level) = (point.at_us.max(now_us), point.level.max(level));
+            point.shards.insert(shard, ShardPosition { term, index, size: record_size, root: Bytes::new() });
+        }
+        Ok(point)
+    }
+
+    async fn position(&self, shard: ShardId) -> Result<wire::ReadPositionResponse, RecordError> {
+        let until = Instant::now() + self.shared.config.retry_timeout;
+        let (mut address, mut tries) = (self.shared.locations().leader_candidate(shard, 0), 0);
+        loop {
+            let mut why = format!("shard {shard} has no known leader");
+            if let Some(address) = &address {
+                let mut client = self.backup_client(address)?;
+                let request = client.read_position(wire::ReadPositionRequest { shard: bytes(shard) });
+                why = match tokio::time::timeout(RESPONSE_TIMEOUT, request).await {
+                    Ok(Ok(response)) => return Ok(response.into_inner()),
+                    Ok(Err(status)) if status.code() == Code::Unimplemented => {
+                        let why = "the node runs a release without backups in parts; upgrade it".to_owned();
+                        return Err(RecordError::Refused { node: address.clone(), why });
+                    }
+                    Ok(Err(status)) if !is_retryable(&status) => return Err(refused(address, &status)),
+                    Ok(Err(status)) => format!("{address}: {}", status.message()),
+                    Err(_) => format!("{address} did not respond"),
+                };
+            }
+            self.shared.pause(until, RETRY_DELAY, &why).await?;
+            tries += 1;
+            address = self.shared.refresh_locations().await?.leader_candidate(shard, tries);
         }
     }
 
-    /// Resumes a node's shards, and returns whether they were still paused.
-    async fn release(&self, address: &str, hold: u64) -> bool {
-        let Ok(mut client) = self.backup_client(address) else { return false };
-        let released =
-            tokio::time::timeout(HOLD_TIMEOUT, client.release_shards(wire::ReleaseShardsRequest { hold })).await;
-        released.is_ok_and(|response| response.is_ok_and(|response| response.into_inner().held))
-    }
-
     /// Opens a stream of a replica's current rows for a shard. `tries` is the number of earlier failures, and selects a
-    /// different replica each time.
+    /// different replica each time. Waits while the replicas are busy with other backups.
     ///
     /// # Errors
     /// Fails if the replica is unreachable, or if the certificate is refused.
     pub async fn rows(&self, shard: ShardId, tries: usize) -> Result<ShardRows, RecordError> {
-        let address = self.reader(shard, tries).await?;
-        let mut client = self.backup_client(&address)?;
-        let opened =
-            tokio::time::timeout(RESPONSE_TIMEOUT, client.read_rows(wire::ReadRowsRequest { shard: bytes(shard) }))
-                .await;
-        match opened {
-            Ok(Ok(chunks)) => Ok(ShardRows { address, chunks: chunks.into_inner() }),
-            Ok(Err(status)) => Err(status_error(&address, &status)),
-            Err(_) => Err(timeout_error(&address)),
+        let (until, mut tries) = (Instant::now() + BUSY_TIMEOUT, tries);
+        let mut has_waited = false;
+        loop {
+            let address = self.reader(shard, tries).await?;
+            let mut client = self.backup_client(&address)?;
+            let request = client.read_rows(wire::ReadRowsRequest { shard: bytes(shard) });
+            let (is_busy, error) = match tokio::time::timeout(RESPONSE_TIMEOUT, request).await {
+                Ok(Ok(chunks)) => return Ok(ShardRows { address, chunks: chunks.into_inner() }),
+                Ok(Err(status)) => (status.code() == Code::ResourceExhausted, status_error(&address, &status)),
+                Err(_) => (false, timeout_error(&address)),
+            };
+            // While waiting, a replica that is down must not use up the caller's attempts.
+            has_waited |= is_busy;
+            if !has_waited || !matches!(error, RecordError::Unreachable { .. }) || Instant::now() > until {
+                return Err(error);
+            }
+            tracing::debug!(%shard, %error, "waiting for a replica to copy the rows from");
+            tokio::time::sleep(BUSY_RETRY_DELAY).await;
+            tries += 1;
         }
     }
 
@@ -224,6 +267,25 @@ impl Record {
             || RecordError::Unreachable { waited_s: 0, why: format!("no known node has a replica of shard {shard}") };
         readers.get(tries % readers.len().max(1)).cloned().ok_or_else(unknown)
     }
+}
+
+/// Pauses a node's shards. The inner error is a reason to try again.
+async fn pause(
+    mut client: Client,
+    address: &str,
+    hold: u64,
+) -> Result<Result<(&str, wire::HoldShardsResponse), String>, RecordError> {
+    match client.hold_shards(wire::HoldShardsRequest { hold }).await {
+        Ok(response) => Ok(Ok((address, response.into_inner()))),
+        Err(status) if is_retryable(&status) => Ok(Err(format!("{address}: {}", status.message()))),
+        Err(status) => Err(refused(address, &status)),
+    }
+}
+
+/// Resumes a node's shards, and returns whether they were still paused.
+async fn release(mut client: Client, hold: u64, timeout: Duration) -> bool {
+    let released = tokio::time::timeout(timeout, client.release_shards(wire::ReleaseShardsRequest { hold })).await;
+    released.is_ok_and(|response| response.is_ok_and(|response| response.into_inner().held))
 }
 
 fn status_error(address: &str, status: &tonic::Status) -> RecordError {

@@ -1,10 +1,12 @@
 //! Continues the cluster after a restore. It gets a new id, so that nothing from before is mistaken for a part of it,
-//! and starts on one node, from which the others copy their replicas.
+//! and starts on one node, from which the others copy their replicas. A restore on several nodes assigns their shards
+//! with further commands before any node starts. It is the restore tool that keeps confined shards within their sites.
 
-use super::{failover, nodes, offices, placement};
+use super::{failover, nodes, offices, placement, shards};
+use crate::base::bug::{self, Bug};
 use crate::base::ids::ClusterId;
 use crate::base::refusal::Refusal;
-use crate::meta::model::placement::{Node, NodeInfo, NodeState, ShardPlace};
+use crate::meta::model::placement::{Node, NodeInfo, NodeState};
 use crate::meta::view::MetaView;
 use crate::stage::Stage;
 
@@ -27,12 +29,13 @@ pub(in crate::meta) fn apply(
     }
     nodes::put(stage, view, Node { info: info.clone(), state: NodeState::Active, key: None });
     for place in view.places().cloned().collect::<Vec<_>>() {
-        placement::replace(
-            stage,
-            view,
-            ShardPlace { epoch: place.epoch + 1, ..ShardPlace::new(place.shard, &[info.id]) },
-        );
+        let mut place = place.restarted_on(info.id);
+        if bug::is(Bug::RestoreDropsConfinement) {
+            place.confined.clear();
+        }
+        placement::replace(stage, view, place);
     }
+    shards::remove_forming(stage, view);
     offices::remove_all(stage, view);
     failover::remove_all(stage, view);
     view.previous_ids.extend(view.cluster.replace(cluster));

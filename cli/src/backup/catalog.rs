@@ -1,0 +1,347 @@
+//! Finds restore points, and the chains that contain their shards, across all parts of one or more stores.
+//!
+//! Every backup that contains `meta` is a restore point. It is complete if each shard that it lists under `others` is
+//! in some chain that begins before the shard's position and ends after it.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+use anyhow::{Context, Result};
+use futures_util::{Stream, StreamExt, TryStreamExt, stream};
+use hansard_domain::ShardId;
+use hansard_domain::bug::{self, Bug};
+use hansard_node::rebuild::Erasure;
+use hansard_objects::ObjectsError;
+use tokio::sync::OnceCell;
+
+use super::erasures;
+use super::manifest::{Manifest, Shard};
+use super::pack::StoredObject;
+use super::point::has_meta;
+use super::repository::Repository;
+use crate::exit::Failure;
+
+/// The number of manifests read concurrently.
+const READ_CONCURRENCY: usize = 32;
+
+/// The newest restore points are normally incomplete until the other parts have taken their next backup. A part counts
+/// as missing if it lags by more than this many backups and by more than [`MAX_LAG_US`].
+const MAX_LAG_BACKUPS: usize = 2;
+const MAX_LAG_US: i64 = 3_600 * 1_000_000;
+
+/// The most shards that a message names.
+const MAX_NAMED_SHARDS: usize = 10;
+
+/// Selects the shards that a restore point must have. `meta` is always needed.
+pub(super) type ShardFilter<'a> = &'a dyn Fn(&Shard) -> bool;
+
+pub(super) struct Catalog {
+    pub(super) repositories: Vec<Arc<Repository>>,
+    /// Loaded only for restore points that need other chains.
+    spans: OnceCell<Vec<Span>>,
+}
+
+/// A backup that contains `meta`.
+#[derive(Clone)]
+pub(super) struct RestorePoint {
+    repository: Arc<Repository>,
+    pub(super) manifest: Manifest,
+    /// An earlier time at which the restore stops, in microseconds UTC.
+    pub(super) moment_us: Option<i64>,
+}
+
+/// The first and last backup of a chain.
+struct Span {
+    repository: Arc<Repository>,
+    first: Manifest,
+    last: Manifest,
+}
+
+/// The backups from which a shard is restored.
+#[derive(Clone)]
+pub(super) struct Source {
+    pub(super) repository: Arc<Repository>,
+    /// Starts with a full backup, which lacks the shard if it was added later.
+    pub(super) lineage: Arc<[Manifest]>,
+}
+
+/// Whether a shard's log at `copy` has reached `position`. The term tells apart the logs before and after a forced
+/// failover, which reuse indexes.
+fn reaches(copy: &Shard, position: &Shard) -> bool {
+    copy.term >= position.term && copy.index >= position.index
+}
+
+impl Source {
+    /// Returns a shard's entries in the backups, starting with the one that has its rows or the start of its log.
+    pub(super) fn copies(&self, shard: ShardId) -> impl Iterator<Item = &Shard> {
+        let name = shard.to_string();
+        self.lineage.iter().filter_map(move |backup| backup.shards.get(&name))
+    }
+
+    pub(super) fn objects(&self, shard: ShardId) -> impl Iterator<Item = &StoredObject> {
+        self.copies(shard).flat_map(|copy| copy.rows.iter().chain(&copy.log))
+    }
+}
+
+impl Span {
+    fn covers(&self, point: &RestorePoint, shard: &str, position: &Shard) -> bool {
+        // Rows cannot be rolled back, whereas a log from the shard's start can be replayed to any point.
+        let begins_in_time = self.first.shards.get(shard).filter(|first| !first.from_start).is_none_or(|first| {
+            reaches(position, first) && point.moment_us.is_none_or(|moment_us| self.first.until_us <= moment_us)
+        });
+        self.first.cluster == point.manifest.cluster
+            && begins_in_time
+            && self.last.shards.get(shard).is_some_and(|last| reaches(last, position))
+    }
+}
+
+impl Catalog {
+    pub(super) async fn open(places: &[String]) -> Result<Self> {
+        let mut repositories = Vec::new();
+        for place in places {
+            repositories.extend(Repository::open(place)?.all_parts().await?.into_iter().map(Arc::new));
+        }
+        Ok(Self { repositories, spans: OnceCell::new() })
+    }
+
+    fn with_meta(&self) -> impl Iterator<Item = &Arc<Repository>> {
+        self.repositories.iter().filter(|repository| has_meta(repository.part))
+    }
+
+    async fn spans(&self) -> Result<&[Span]> {
+        let load = async {
+            let mut spans = Vec::new();
+            for repository in &self.repositories {
+                for chain in repository.newest_first().await? {
+                    let Some(first) = readable(repository, &chain, &chain).await? else { continue };
+                    for id in repository.objects.folders(&chain).await?.iter().rev() {
+                        if let Some(last) = readable(repository, &chain, id).await? {
+                            spans.push(Span { repository: repository.clone(), first, last });
+                            break;
+                        }
+                    }
+                }
+            }
+            anyhow::Ok(spans)
+        };
+        Ok(self.spans.get_or_try_init(|| load).await?)
+    }
+
+    /// Returns the names of the wanted shards that no chain has at this point.
+    pub(super) async fn missing(&self, point: &RestorePoint, wanted: ShardFilter<'_>) -> Result<Vec<String>> {
+        let mut others: Vec<_> = point.manifest.others.iter().filter(|(_, position)| wanted(position)).collect();
+        if !others.is_empty() {
+            let spans = self.spans().await?;
+            others.retain(|(shard, position)| !spans.iter().any(|span| span.covers(point, shard, position)));
+        }
+        others.sort_by_key(|(_, position)| position.ordinal);
+        Ok(others.into_iter().map(|(_, position)| position.name()).collect())
+    }
+
+    /// Finds the restore point with `id`, the one that covers `moment_us`, or else the newest that is complete.
+    pub(super) async fn find(
+        &self,
+        id: Option<&str>,
+        moment_us: Option<i64>,
+        wanted: ShardFilter<'_>,
+    ) -> Result<RestorePoint> {
+        let (mut found, mut not_found) = (Vec::new(), None);
+        for repository in self.with_meta() {
+            match repository.find(id, moment_us).await {
+                Ok(manifest) => found.push(RestorePoint::new(repository, manifest).at(moment_us)),
+                // An empty top level must not hide the reason that a part gives.
+                Err(error) if error.is::<Failure>() => {
+                    if not_found.is_none() || !repository.newest_first().await?.is_empty() {
+                        not_found = Some(error);
+                    }
+                }
+                Err(error) => return Err(error),
+            }
+        }
+        found.sort_by_key(|point| std::cmp::Reverse(point.progress()));
+        let Some(newest) = found.first() else {
+            return Err(self.explain_absence(id, not_found.context("no backup store was given")?).await?);
+        };
+        if found.iter().any(|point| point.manifest.cluster != newest.manifest.cluster) {
+            let why = "the stores contain backups of different clusters; pass those of one cluster with --store, and \
+                 the others with --erased-in";
+            return Err(Failure::refused(why).into());
+        }
+        let missing = self.missing(newest, wanted).await?;
+        if missing.is_empty() {
+            return Ok(newest.clone());
+        }
+        let incomplete = incomplete(&newest.manifest.id, &missing);
+        let advice = "check that every part takes backups, and pass each site's store with --store";
+        if id.is_none() && moment_us.is_none() {
+            let Some((complete, skipped)) = self.newest_complete(&found, wanted).await? else {
+                return Err(Failure::refused(format!("{incomplete}. No earlier backup is complete; {advice}")).into());
+            };
+            let Manifest { id, until, until_us, .. } = &complete.manifest;
+            let fallback = format!("The newest complete backup is {id}, from {until}");
+            if skipped > MAX_LAG_BACKUPS && newest.manifest.until_us - until_us > MAX_LAG_US {
+                return Err(Failure::refused(format!("{incomplete}; {advice}. {fallback}; name it to use it")).into());
+            }
+            eprintln!("note: {incomplete}. {fallback}");
+            return Ok(complete);
+        }
+        for point in &found[1..] {
+            if self.missing(point, wanted).await?.is_empty() {
+                return Ok(point.clone());
+            }
+        }
+        Err(Failure::refused(format!("{incomplete}; {advice}, or choose a complete one from `hansard backup list`"))
+            .into())
+    }
+
+    /// Returns a more specific error than `not_found` if only parts without `meta` match.
+    async fn explain_absence(&self, id: Option<&str>, not_found: anyhow::Error) -> Result<anyhow::Error> {
+        for repository in self.with_meta().filter(|_| id.is_none()) {
+            if repository.newest().await?.is_some() {
+                return Ok(not_found);
+            }
+        }
+        for repository in self.repositories.iter().filter(|repository| !has_meta(repository.part)) {
+            if let Ok(found) = repository.find(id, None).await {
+                let why = format!(
+                    "backup {} has only part {}, without the meta shard; a restore needs a backup of part 0",
+                    found.id, repository.part
+                );
+                return Ok(Failure::refused(why).into());
+            }
+        }
+        Ok(not_found)
+    }
+
+    /// Returns the newest complete point in the repositories of `newest`, and the number of incomplete ones after it.
+    async fn newest_complete(
+        &self,
+        newest: &[RestorePoint],
+        wanted: ShardFilter<'_>,
+    ) -> Result<Option<(RestorePoint, usize)>> {
+        let (mut best, mut skipped): (Option<RestorePoint>, usize) = (None, 0);
+        for RestorePoint { repository, .. } in newest {
+            'repository: for chain in repository.newest_first().await? {
+                let mut ids = repository.objects.folders(&chain).await?;
+                ids.reverse();
+                let mut manifests = read_all(repository, &chain, ids);
+                while let Some(manifest) = manifests.try_next().await? {
+                    let point = RestorePoint::new(repository, manifest);
+                    if best.as_ref().is_some_and(|best| best.progress() >= point.progress()) {
+                        break 'repository;
+                    }
+                    if self.missing(&point, wanted).await?.is_empty() {
+                        best = Some(point);
+                        break 'repository;
+                    }
+                    skipped += 1;
+                }
+            }
+        }
+        Ok(best.map(|best| (best, skipped)))
+    }
+
+    /// Returns the backups from which each of `shards` is restored to `point`.
+    pub(super) async fn sources(&self, point: &RestorePoint, shards: &[ShardId]) -> Result<BTreeMap<ShardId, Source>> {
+        // The key is the index of a span, or `None` for the point's own chain.
+        let mut by_chain: BTreeMap<Option<usize>, Vec<(ShardId, &Shard)>> = BTreeMap::new();
+        for &shard in shards {
+            let (name, position) = (shard.to_string(), point.manifest.position(shard)?);
+            let mut span = None;
+            if !point.manifest.shards.contains_key(&name) {
+                let found = self.spans().await?.iter().position(|span| span.covers(point, &name, position));
+                span = Some(found.ok_or_else(|| Failure::refused(incomplete(&point.manifest.id, &[position.name()])))?);
+            }
+            by_chain.entry(span).or_default().push((shard, position));
+        }
+        let mut sources = BTreeMap::new();
+        for (span, shards) in by_chain {
+            let (repository, last) = match span {
+                None => (&point.repository, point.manifest.clone()),
+                Some(at) => {
+                    let span = &self.spans().await?[at];
+                    (&span.repository, first_reaching(span, &shards).await?)
+                }
+            };
+            let source = Source { repository: repository.clone(), lineage: repository.lineage(last).await?.into() };
+            sources.extend(shards.into_iter().map(|(shard, _)| (shard, source.clone())));
+        }
+        Ok(sources)
+    }
+
+    /// Collects the erasures that the backups of all parts list after `point`. See [`erasures::since`].
+    pub(super) async fn erasures_since(&self, point: &RestorePoint) -> Result<Vec<Erasure>> {
+        let mut found = Vec::new();
+        for repository in &self.repositories {
+            if has_meta(repository.part) || !bug::is(Bug::ErasureOfOtherPartForgotten) {
+                found.extend(erasures::since(repository, &point.manifest, point.until_us()).await?);
+            }
+        }
+        Ok(found)
+    }
+}
+
+impl RestorePoint {
+    pub(super) fn new(repository: &Arc<Repository>, manifest: Manifest) -> Self {
+        Self { repository: repository.clone(), manifest, moment_us: None }
+    }
+
+    /// Stops the restore at `moment_us`, if that is before the backup point.
+    pub(super) fn at(self, moment_us: Option<i64>) -> Self {
+        Self { moment_us: moment_us.filter(|moment_us| *moment_us < self.manifest.until_us), ..self }
+    }
+
+    /// Returns the time up to which the restored data is complete, in microseconds UTC.
+    pub(super) fn until_us(&self) -> i64 {
+        self.moment_us.unwrap_or(self.manifest.until_us)
+    }
+
+    /// Orders the points of one cluster, whichever shards their own backups contain.
+    fn progress(&self) -> u128 {
+        self.manifest.progress() + self.manifest.others.values().map(|shard| u128::from(shard.index)).sum::<u128>()
+    }
+}
+
+/// Lists shard names, shortening a long list.
+pub(super) fn shard_list(names: &[String]) -> String {
+    let named = names[..names.len().min(MAX_NAMED_SHARDS)].join(", ");
+    match names.len() {
+        1 => format!("shard {named}"),
+        count if count <= MAX_NAMED_SHARDS => format!("shards {named}"),
+        count => format!("shards {named} and {} more", count - MAX_NAMED_SHARDS),
+    }
+}
+
+fn incomplete(id: &str, missing: &[String]) -> String {
+    format!("backup {id} is incomplete: no other part has {} at that point", shard_list(missing))
+}
+
+/// Reads a manifest. Returns `None` if the backup is unfinished or its manifest is damaged.
+async fn readable(repository: &Repository, chain: &str, id: &str) -> Result<Option<Manifest>> {
+    match repository.read_if_complete(chain, id).await {
+        Err(error) if !error.is::<ObjectsError>() => Ok(None),
+        read => read,
+    }
+}
+
+/// Streams the readable manifests among `ids`, in that order.
+pub(super) fn read_all<'a>(
+    repository: &'a Repository,
+    chain: &'a str,
+    ids: Vec<String>,
+) -> impl Stream<Item = Result<Manifest>> + Unpin + 'a {
+    let read = stream::iter(ids).map(move |id| async move { readable(repository, chain, &id).await });
+    Box::pin(read.buffered(READ_CONCURRENCY).try_filter_map(|manifest| std::future::ready(Ok(manifest))))
+}
+
+/// Returns the first backup of a chain that reaches all these positions, so that damage to later ones does not matter.
+async fn first_reaching(span: &Span, positions: &[(ShardId, &Shard)]) -> Result<Manifest> {
+    let chain = &span.first.chain;
+    let mut manifests = read_all(&span.repository, chain, span.repository.objects.folders(chain).await?);
+    while let Some(manifest) = manifests.try_next().await? {
+        if positions.iter().all(|(shard, position)| manifest.shard(*shard).is_ok_and(|copy| reaches(copy, position))) {
+            return Ok(manifest);
+        }
+    }
+    Ok(span.last.clone())
+}

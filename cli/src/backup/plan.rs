@@ -1,0 +1,185 @@
+//! `hansard backup plan`: fixes the restore point and the nodes for a restore on several nodes at once.
+//!
+//! The new cluster id and the node ids are hashes of the whole plan. Nodes that were restored from different plans thus
+//! belong to different clusters, and refuse each other.
+
+use std::collections::BTreeSet;
+use std::path::Path;
+
+use anyhow::{Context, Result, bail};
+use aws_lc_rs::digest::{self, SHA256};
+use clap::Args;
+use data_encoding::HEXLOWER;
+use hansard_domain::ClusterId;
+use hansard_domain::limits::MAX_NODE_TEXT_BYTES;
+use hansard_domain::meta::NodeInfo;
+use hansard_domain::part::MAX_PARTS;
+use hansard_node::rebuild::{RebuildError, RestorePlan};
+use hansard_runtime::{Entropy, OsEntropy};
+use serde::{Deserialize, Serialize};
+
+use super::catalog::Catalog;
+use super::manifest::{Manifest, format_time};
+use super::restore::refusal;
+use super::store_args::PointArgs;
+use crate::exit::{Exit, Failure};
+use crate::output::print;
+
+const VERSION: u32 = 1;
+
+#[derive(Debug, Args)]
+pub(crate) struct PlanArgs {
+    #[command(flatten)]
+    point: PointArgs,
+    /// A node that restores a share of the shards, with the `name`, `site` and advertised address from its settings.
+    /// Pass it once for each node. The first also restores the meta shard.
+    #[arg(long, value_name = "NAME,SITE,HOST:PORT", value_parser = planned_node, required = true)]
+    node: Vec<PlannedNode>,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub(super) struct PlanFile {
+    version: u32,
+    /// A random value, so that two restores of one backup create different clusters.
+    nonce: String,
+    /// The id of the restore point.
+    pub(super) backup: String,
+    /// An earlier time at which the restore stops, in microseconds UTC.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(super) moment_us: Option<i64>,
+    nodes: Vec<PlannedNode>,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+struct PlannedNode {
+    name: String,
+    site: String,
+    address: String,
+}
+
+fn planned_node(text: &str) -> Result<PlannedNode, String> {
+    let has_port = |address: &str| address.rsplit_once(':').is_some_and(|(_, port)| port.parse::<u16>().is_ok());
+    match text.split(',').map(str::trim).collect::<Vec<_>>()[..] {
+        [name, site, address] if has_port(address) => {
+            Ok(PlannedNode { name: name.to_owned(), site: site.to_owned(), address: address.to_owned() })
+        }
+        _ => Err("expected NAME,SITE,HOST:PORT, such as node1,boston,node1.example.com:7400".to_owned()),
+    }
+}
+
+pub(super) async fn run(args: PlanArgs) -> Result<Exit> {
+    check_nodes(&args.node)?;
+    let PointArgs { places, id, moment } = args.point;
+    let point = Catalog::open(&places.store).await?.find(id.as_deref(), moment, &|_| true).await?;
+    let (nonce, backup) = (HEXLOWER.encode(&OsEntropy.id()), point.manifest.id.clone());
+    let file = PlanFile { version: VERSION, nonce, backup, moment_us: point.moment_us, nodes: args.node };
+    let plan = file.plan()?;
+    let shares = shares(&plan, &point.manifest).map_err(refusal)?;
+    eprintln!(
+        "backup {} will be restored up to {} as cluster {}",
+        file.backup,
+        format_time(point.until_us()),
+        plan.cluster
+    );
+    for (node, count) in plan.nodes.iter().zip(shares) {
+        eprintln!("{} restores {count} of the shards", node.name);
+    }
+    print::line(&serde_json::to_string_pretty(&file)?)?;
+    Ok(Exit::Ok)
+}
+
+/// Returns the number of room shards that each node restores.
+fn shares(plan: &RestorePlan, backup: &Manifest) -> Result<Vec<usize>, RebuildError> {
+    let mut chosen = Vec::new();
+    // Manifests of earlier releases have no ordinals, and any order gives the same numbers. `meta` sorts first.
+    for (at, shard) in backup.shards.values().skip(1).chain(backup.others.values()).enumerate() {
+        let ordinal = shard.ordinal.unwrap_or(at);
+        let node = plan.node_for(ordinal, |site| shard.allows_site(site));
+        chosen.push(node.ok_or_else(|| RebuildError::Confined { ordinal, sites: shard.confined.clone() })?.id);
+    }
+    Ok(plan.nodes.iter().map(|node| chosen.iter().filter(|id| **id == node.id).count()).collect())
+}
+
+fn check_nodes(nodes: &[PlannedNode]) -> Result<(), Failure> {
+    let is_unique =
+        |field: fn(&PlannedNode) -> &String| nodes.iter().map(field).collect::<BTreeSet<_>>().len() == nodes.len();
+    let fits = |text: &String| (1..=MAX_NODE_TEXT_BYTES).contains(&text.len());
+    if !(1..=MAX_PARTS as usize).contains(&nodes.len()) {
+        Err(Failure::usage(format!("a plan needs 1 to {MAX_PARTS} nodes; further nodes can join after the restore")))
+    } else if !nodes.iter().all(|node| [&node.name, &node.site, &node.address].into_iter().all(fits)) {
+        Err(Failure::usage(format!(
+            "each node needs a name, a site and an address of 1 to {MAX_NODE_TEXT_BYTES} bytes"
+        )))
+    } else if !is_unique(|node| &node.name) || !is_unique(|node| &node.address) {
+        Err(Failure::usage("two nodes have the same name or address; list each node only once"))
+    } else {
+        Ok(())
+    }
+}
+
+impl PlanFile {
+    pub(super) fn read(path: &Path) -> Result<Self> {
+        let bytes = std::fs::read(path).with_context(|| format!("cannot read the plan {}", path.display()))?;
+        let file: Self = serde_json::from_slice(&bytes)
+            .with_context(|| format!("{} is not a plan of this release; use `hansard backup plan`", path.display()))?;
+        if file.version != VERSION {
+            bail!("{} was written by another release; use the same release on all nodes", path.display());
+        }
+        check_nodes(&file.nodes)?;
+        Ok(file)
+    }
+
+    pub(super) fn plan(&self) -> Result<RestorePlan> {
+        let canonical = serde_json::to_vec(self)?;
+        let hash = |label: &str| digest::digest(&SHA256, &[&canonical[..], label.as_bytes()].concat());
+        let mut nodes = Vec::new();
+        for PlannedNode { name, site, address } in self.nodes.iter().cloned() {
+            let id = u64::from_be_bytes(hash(&format!("node {name}")).as_ref()[..8].try_into()?).max(1);
+            nodes.push(NodeInfo { id, name, site, address });
+        }
+        Ok(RestorePlan { cluster: ClusterId::from_bytes(hash("cluster").as_ref()[..16].try_into()?), nodes })
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn nodes(texts: &[&str]) -> Vec<PlannedNode> {
+        texts.iter().map(|text| planned_node(text).unwrap()).collect()
+    }
+
+    #[test]
+    fn any_change_to_a_plan_gives_another_cluster() {
+        let nodes = nodes(&["a,boston,a:1", "b,paris,b:1"]);
+        let file = PlanFile { version: VERSION, nonce: "1".into(), backup: "x".into(), moment_us: None, nodes };
+        let path = tempfile::NamedTempFile::new().unwrap();
+        std::fs::write(&path, serde_json::to_vec_pretty(&file).unwrap()).unwrap();
+        let plan = file.plan().unwrap();
+        assert_eq!(PlanFile::read(path.path()).unwrap().plan().unwrap(), plan);
+        assert_ne!(plan.nodes[0].id, plan.nodes[1].id);
+        let edits: [fn(&mut PlanFile); 4] = [
+            |file| file.nonce.push('2'),
+            |file| file.backup.push('y'),
+            |file| file.moment_us = Some(1),
+            |file| file.nodes.reverse(),
+        ];
+        for edit in edits {
+            let mut other = file.clone();
+            edit(&mut other);
+            assert_ne!(other.plan().unwrap().cluster, plan.cluster);
+        }
+    }
+
+    #[test]
+    fn malformed_and_duplicate_nodes_are_refused() {
+        for text in ["a", "a,boston", "a,boston,host", "a,boston,host:1,more"] {
+            assert!(planned_node(text).unwrap_err().contains("NAME,SITE,HOST:PORT"), "{text}");
+        }
+        for texts in [&[][..], &[",x,a:1"], &["a,x,a:1", "a,y,b:1"], &["a,x,a:1", "b,y,a:1"]] {
+            assert!(check_nodes(&nodes(texts)).is_err(), "{texts:?}");
+        }
+    }
+}

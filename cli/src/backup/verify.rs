@@ -1,0 +1,118 @@
+//! `hansard backup verify`: the restore drill.
+
+use std::path::PathBuf;
+use std::sync::Arc;
+
+use anyhow::{Context, Result};
+use clap::Args;
+use hansard_domain::ShardId;
+use hansard_domain::meta::MetaView;
+use hansard_domain::part::Part;
+use hansard_node::NodeConfig;
+use hansard_storage::{KeyFile, KeySource};
+
+use super::catalog::{Catalog, RestorePoint, shard_list};
+use super::manifest::{Manifest, Shard};
+use super::store_args::StoresArgs;
+use super::{pack, restore, scratch};
+use crate::exit::{Exit, Failure};
+use crate::output::print;
+
+#[derive(Debug, Args)]
+pub(crate) struct VerifyArgs {
+    #[command(flatten)]
+    places: StoresArgs,
+    /// The backup's id [default: the latest complete backup].
+    #[arg(value_name = "ID")]
+    id: Option<String>,
+    /// A directory with enough free space for a temporary copy of all data [default: the system's temporary directory].
+    #[arg(long, value_name = "DIR")]
+    scratch: Option<PathBuf>,
+    /// The cluster key file. It need not exist unless the backup is encrypted. Without this option, only the checksums
+    /// of an encrypted backup are verified.
+    #[arg(long, env = "HANSARD_CLUSTER_KEY", value_name = "FILE")]
+    cluster_key: Option<PathBuf>,
+    /// Verify only the meta shard and the shards of this part, so that several machines can share the work.
+    #[arg(long, value_name = "I/N", default_value = "0/1")]
+    part: Part,
+    /// This machine's site. Shards that are confined to other sites are left out. Required if any shard is confined.
+    #[arg(long, env = "HANSARD_SITE", value_name = "SITE")]
+    site: Option<String>,
+}
+
+impl VerifyArgs {
+    /// Whether a shard of a manifest is verified. Manifests of earlier releases have no ordinals.
+    fn wants(&self, shard: &Shard) -> bool {
+        shard.ordinal.is_none_or(|ordinal| self.part.has_shard(ordinal))
+            && self.site.as_deref().is_none_or(|site| shard.allows_site(site))
+    }
+
+    /// Returns the room shards to verify.
+    fn shards_in(&self, view: &MetaView) -> Vec<ShardId> {
+        let site = self.site.as_deref().unwrap_or_default();
+        let shards = view.shards.iter().enumerate();
+        let shards = shards.filter(|(ordinal, place)| self.part.has_shard(*ordinal) && place.allows_site(site));
+        shards.map(|(_, place)| place.shard).collect()
+    }
+}
+
+pub(super) async fn run(args: VerifyArgs) -> Result<Exit> {
+    let catalog = Catalog::open(&args.places.store).await?;
+    let point = catalog.find(args.id.as_deref(), None, &|shard| args.wants(shard)).await?;
+    let target = &point.manifest;
+    let mut confined = target.positions().filter(|(_, shard)| !shard.confined.is_empty() && args.wants(shard));
+    if let (None, Some((_, shard))) = (&args.site, confined.next()) {
+        let why = format!("this backup has shard {}; name this machine's site with --site", shard.name());
+        return Err(Failure::usage(why).into());
+    }
+    if target.cluster_key.is_some() && args.cluster_key.is_none() {
+        return verify_checksums(&catalog, &point, &args).await;
+    }
+    let keys = match args.cluster_key.clone().map(|file| KeyFile(file).keyring()).transpose() {
+        // The supplied restore drills pass a key file whether or not the cluster has one.
+        Err(_) if target.cluster_key.is_none() => None,
+        keys => keys.with_context(|| format!("backup {} is encrypted, so it needs the nodes' key file", target.id))?,
+    };
+    let folder = scratch::folder(&args.scratch.clone().unwrap_or_else(std::env::temp_dir))?;
+    let config = NodeConfig { keys: keys.map(Arc::new), ..NodeConfig::new("verify", "verify", &folder) };
+    let verified = restore::verify(&catalog, &point, &config, &|view| args.shards_in(view)).await;
+    // The directory is empty now, unless another verification is using it.
+    let _ = std::fs::remove_dir(&folder);
+    let (entries, shards) = verified?;
+    let (id, until, scope) = (&target.id, &target.until, scope(target, &shards));
+    print::line(&format!("{id} is valid{scope}: verified {entries} audit log entries, up to {until}"))?;
+    Ok(Exit::Ok)
+}
+
+/// Returns the words that limit a result to the verified shards, or nothing if they are all shards.
+fn scope(backup: &Manifest, verified: &[ShardId]) -> String {
+    let verified: Vec<String> = verified.iter().chain([&ShardId::META]).map(ToString::to_string).collect();
+    let mut skipped: Vec<&Shard> =
+        backup.positions().filter(|(id, _)| !verified.contains(id)).map(|(_, shard)| shard).collect();
+    skipped.sort_by_key(|shard| shard.ordinal);
+    let names: Vec<String> = skipped.into_iter().map(Shard::name).collect();
+    if names.is_empty() { String::new() } else { format!(" without checking {}", shard_list(&names)) }
+}
+
+/// Checks an encrypted backup and the backups it depends on, as far as possible without the key.
+async fn verify_checksums(catalog: &Catalog, point: &RestorePoint, args: &VerifyArgs) -> Result<Exit> {
+    let (target, mut files) = (&point.manifest, 0);
+    let wanted = target.positions().filter(|(_, shard)| args.wants(shard));
+    let shards: Vec<ShardId> = wanted.map(|(id, _)| id.parse()).collect::<Result<_, _>>()?;
+    for (shard, source) in catalog.sources(point, &shards).await? {
+        for object in source.objects(shard) {
+            pack::check(object, &source.repository.objects.read(&object.name).await?)?;
+            files += 1;
+        }
+    }
+    eprintln!(
+        "warning: the backup is encrypted with cluster key {}. Its audit log was not verified, and a restore was not \
+         tested; pass --cluster-key to do both",
+        target.cluster_key.as_deref().unwrap_or_default()
+    );
+    let (id, until, scope) = (&target.id, &target.until, scope(target, &shards));
+    print::line(&format!(
+        "{id} is complete{scope}: verified only the checksums of {files} encrypted files, up to {until}"
+    ))?;
+    Ok(Exit::Ok)
+}
