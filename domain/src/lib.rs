@@ -27,7 +27,7 @@ mod store;
 
 // Public modules are re-exported at the root, so that other crates do not depend on this crate's folder layout.
 pub use audit_log::{record, restored};
-pub use base::{bug, ids, kind, matching, refusal, stored_text};
+pub use base::{bug, ids, kind, matching, part, refusal, stored_text};
 pub use crypto::{envelope, tree};
 pub use model::{content, entry, file, room};
 pub use proposal::{command, outcome};

@@ -6,6 +6,7 @@ use std::time::Duration;
 use hansard_digest::DigestConfig;
 use hansard_router::Hidden;
 
+use super::part::PartSetting;
 use super::worker::monitored_worker_settings;
 
 monitored_worker_settings! {
@@ -20,7 +21,8 @@ monitored_worker_settings! {
         public_url: String, "URL", "", "The URL of the web client, such as https://chat.example.com";
         away_minutes: u64, "MINUTES", "1440", "How long a user must be inactive, and a message unread, before a digest is sent. Users can override it";
         look_seconds: u64, "SECONDS", "300", "The interval between checks for inactive users";
-        name: String, "NAME", "digest", "The name under which the cluster stores this worker's progress. Concurrent workers need different names";
+        name: String, "NAME", "digest", "The name under which the cluster stores this worker's progress. Concurrent workers need different names, but the parts of one worker share its name";
+        part: PartSetting, "I/N", "0/1", "This process's share of the users, if N processes divide the work. Run one for each I from 0 to N-1";
     }
     log_target = "hansard_digest";
     example_key = "smtp_url";
@@ -33,6 +35,7 @@ monitored_worker_settings! {
 pub(crate) fn digest_config(settings: &DigestSettings, name: String) -> DigestConfig {
     DigestConfig {
         name,
+        part: settings.part.0,
         server: settings.smtp_url.clone(),
         plaintext: settings.smtp_plaintext,
         ca: settings.smtp_ca.clone(),

@@ -10,6 +10,7 @@ use super::node::NodeSettings;
 use super::push::PushSettings;
 use super::router::RouterSettings;
 use super::scan::ScanSettings;
+use super::search::SearchSettings;
 use super::table::Table;
 use super::worker::WorkerSettings;
 
@@ -65,6 +66,7 @@ fn the_generated_page_of_settings_is_up_to_date() {
     rows::<DigestSettings>(&mut page, "Digest worker");
     rows::<PushSettings>(&mut page, "Push worker");
     rows::<ScanSettings>(&mut page, "Scan worker");
+    rows::<SearchSettings>(&mut page, "Search worker");
     let path = Path::new(env!("CARGO_MANIFEST_DIR")).parent().unwrap().join("docs/operate/settings.md");
     if std::env::var_os("HANSARD_GEN").is_some() {
         std::fs::write(&path, &page).unwrap();

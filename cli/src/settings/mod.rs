@@ -9,9 +9,11 @@ mod layers;
 #[cfg(test)]
 mod manual;
 pub(crate) mod node;
+mod part;
 pub(crate) mod push;
 pub(crate) mod router;
 pub(crate) mod scan;
+pub(crate) mod search;
 pub(crate) mod table;
 pub(crate) mod worker;
 

@@ -5,6 +5,7 @@ use std::path::PathBuf;
 use hansard_push::PushConfig;
 use hansard_router::Hidden;
 
+use super::part::PartSetting;
 use super::worker::monitored_worker_settings;
 
 monitored_worker_settings! {
@@ -16,6 +17,7 @@ monitored_worker_settings! {
         push_ca: Option<PathBuf>, "FILE", "", "CA certificates (PEM) for verifying push services, in addition to the system's CAs";
         proxy: Hidden, "URL", "", "The proxy for connections to push services: http://HOST:PORT or http://USER:PASSWORD@HOST:PORT";
         name: String, "NAME", "push", "The worker's name in logs and metrics";
+        part: PartSetting, "I/N", "0/1", "This process's share of the users, if N processes divide the work. Run one for each I from 0 to N-1";
     }
     log_target = "hansard_push";
     example_key = "vapid_key";
@@ -29,5 +31,6 @@ pub(crate) fn push_config(settings: &PushSettings) -> PushConfig {
         hosts: settings.push_hosts.clone(),
         proxy: settings.proxy.0.clone(),
         ca: settings.push_ca.clone(),
+        part: settings.part.0,
     }
 }

@@ -44,6 +44,11 @@ pub(super) async fn run(args: EmojiArgs) -> Result<Exit> {
     record_export_event(&record, "export", (args.case, args.reason, description)).await?;
     let (mut rows, mut missing) = (Vec::new(), names.clone());
     for shard in record.shards().await?.into_iter().filter(|shard| *shard != ShardId::META) {
+        if record.is_withheld(shard) {
+            let sites = record.confinement(shard).join(", ");
+            eprintln!("warning: the export omits shard {shard}, which is confined to {sites}; repeat it there");
+            continue;
+        }
         let (size, mut follow, mut next) = (record.size(shard).await?, record.follow(shard, 0), 0);
         while next < size {
             for entry in follow.next().await? {

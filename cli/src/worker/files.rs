@@ -9,8 +9,8 @@ use clap::Args;
 use hansard_domain::file::NO_SCANNER;
 use hansard_domain::read::RecordEntry;
 use hansard_domain::{Content, FileState, Kind, ShardId, Verdict, content};
-use hansard_files::{Files, FilesError};
-use hansard_record::{Record, RecordError, Until, Worker};
+use hansard_files::{FilesError, Stores};
+use hansard_record::{Record, RecordError, ShardInfo, Until, Worker};
 use hansard_runtime::{Clock, SystemClock};
 
 use super::{process, unsent};
@@ -30,6 +30,9 @@ pub(crate) struct FilesArgs {
     /// The routers' file store: a directory, or s3://BUCKET/PREFIX.
     #[arg(long, env = "HANSARD_FILES", value_name = "PLACE")]
     files: String,
+    /// The routers' stores for the files of confined shards. The worker handles the shards that allow its site.
+    #[arg(long, env = "HANSARD_SITE_FILES", value_name = "SITE=PLACE,...", value_delimiter = ',')]
+    site_files: Vec<String>,
     /// Set to `none` to make files available without a virus scan. By default, files wait for `hansard worker scan`.
     #[arg(long, value_name = "SCANNER")]
     scan: Option<String>,
@@ -40,18 +43,19 @@ pub(crate) struct FilesArgs {
     common: WorkerArgs,
 }
 
+#[derive(Clone)]
 pub(crate) struct FileKeeper {
     name: String,
-    files: Files,
+    stores: Stores,
     /// Whether the operator has disabled virus scanning. Each file then gets a clean verdict with `none` as the
     /// scanner.
     unscanned: bool,
 }
 
 impl FileKeeper {
-    /// Opens the store at `place`. `scan` is the text `none` to disable scanning, or absent if a scan worker gives the
-    /// verdicts.
-    pub(crate) fn new(name: String, place: &str, scan: Option<&str>) -> Result<Self> {
+    /// Opens the default store at `place`, and the stores in `site_files`. `scan` is the text `none` to disable
+    /// scanning, or absent if a scan worker gives the verdicts.
+    pub(crate) fn new(name: String, place: &str, site_files: &[String], scan: Option<&str>) -> Result<Self> {
         let unscanned = match scan {
             None | Some("") => false,
             Some(NO_SCANNER) => true,
@@ -62,16 +66,17 @@ impl FileKeeper {
                 )
             }
         };
-        Ok(Self { name, files: Files::open(place).context("bad configuration: files")?, unscanned })
+        Ok(Self { name, stores: Stores::open(place, site_files).context("bad configuration: files")?, unscanned })
     }
 
     async fn apply_entry(&self, record: &Record, shard: ShardId, entry: &RecordEntry) -> Result<(), RecordError> {
         let header = &entry.header;
         let (Some(room), Some(seq)) = (header.room, header.seq) else { return Ok(()) };
         let content = || entry.content().and_then(|content| Content::decode(&content).ok()).unwrap_or_default();
+        let store = || self.stores.of(&record.confinement(shard)).map_err(|error| RecordError::Work(error.to_string()));
         if matches!(header.kind, Kind::Erased | Kind::Expired) {
             for erased_seq in content::seqs(content().gone.as_deref().unwrap_or_default()).unwrap_or_default() {
-                self.files.erase(room.as_bytes(), erased_seq).await.map_err(failed)?;
+                store()?.erase(room.as_bytes(), erased_seq).await.map_err(failed)?;
             }
         }
         let files = if header.kind.is_message() { content().attached() } else { Vec::new() };
@@ -80,7 +85,7 @@ impl FileKeeper {
         }
         let ids = files.iter().map(|file| *file.id.as_bytes());
         let was_held = content().is_released();
-        self.files.keep(room.as_bytes(), seq, header.actor.as_bytes(), was_held, ids).await.map_err(failed)?;
+        store()?.keep(room.as_bytes(), seq, header.actor.as_bytes(), was_held, ids).await.map_err(failed)?;
         for file in (1..=files.len()).filter(|_| self.unscanned) {
             let (state, scanner) = (FileState::Clean, NO_SCANNER.to_owned());
             let verdict = Verdict { file, state, signatures_s: 0, scanner, found: String::new() };
@@ -104,6 +109,10 @@ impl Worker for FileKeeperWorker {
         &self.keeper.name
     }
 
+    fn follows(&self, shard: &ShardInfo) -> bool {
+        !shard.is_withheld && self.keeper.stores.of(&shard.confined).is_ok()
+    }
+
     async fn start_index(&self, _shard: ShardId) -> Result<Option<u64>, RecordError> {
         Ok(None)
     }
@@ -116,6 +125,17 @@ impl Worker for FileKeeperWorker {
     }
 }
 
+/// Sweeps all stores, even if one fails, and returns the first error. A sweep reads no content from the nodes, so it
+/// works at any site.
+async fn sweep_all(stores: &Stores, record: &Record, now_s: i64) -> Result<()> {
+    let mut result = Ok(());
+    for files in stores.all() {
+        let swept = unsent::sweep(files, record, now_s).await;
+        result = result.and(swept);
+    }
+    result
+}
+
 async fn follow_and_sweep(record: Record, keeper: FileKeeper) -> Result<()> {
     let worker = Arc::new(FileKeeperWorker { keeper, record: record.clone() });
     let sweeping = async {
@@ -123,7 +143,7 @@ async fn follow_and_sweep(record: Record, keeper: FileKeeper) -> Result<()> {
         let mut retry = SWEEP_RETRY_DELAY;
         loop {
             let now_s = SystemClock.now_us().div_euclid(1_000_000);
-            let pause = match unsent::sweep(&worker.keeper.files, &record, now_s).await {
+            let pause = match sweep_all(&worker.keeper.stores, &record, now_s).await {
                 Ok(()) => {
                     retry = SWEEP_RETRY_DELAY;
                     SWEEP_INTERVAL
@@ -147,7 +167,7 @@ async fn follow_and_sweep(record: Record, keeper: FileKeeper) -> Result<()> {
 /// Runs the worker as a standalone process until it receives a stop signal.
 pub(super) async fn run(args: FilesArgs) -> Result<Exit> {
     let (record, telemetry) = args.common.connect()?;
-    let keeper = FileKeeper::new(args.name.clone(), &args.files, args.scan.as_deref())?;
+    let keeper = FileKeeper::new(args.name.clone(), &args.files, &args.site_files, args.scan.as_deref())?;
     let _telemetry = process::init_telemetry(&telemetry, &args.name)?;
     until_stopped(async {
         follow_and_sweep(record, keeper).await?;
@@ -159,8 +179,7 @@ pub(super) async fn run(args: FilesArgs) -> Result<Exit> {
 /// Runs the worker inside a node, and restarts it after a failure.
 pub(crate) async fn host(record: Record, keeper: FileKeeper) {
     process::restart_forever(|| async {
-        let again = FileKeeper { name: keeper.name.clone(), files: keeper.files.clone(), unscanned: keeper.unscanned };
-        if let Err(error) = follow_and_sweep(record.clone(), again).await {
+        if let Err(error) = follow_and_sweep(record.clone(), keeper.clone()).await {
             tracing::error!(worker = keeper.name, error = format!("{error:#}"), "files worker failed; restarting");
         }
     })

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use anyhow::{Context, Result, bail};
 use hansard_antivirus::{Address, Scanner, SelfTestError};
 use hansard_domain::file::NO_SCANNER;
-use hansard_files::Files;
+use hansard_files::Stores;
 use hansard_record::Record;
 use hansard_runtime::SystemClock;
 use hansard_scan::{Counters, Scan};
@@ -21,8 +21,9 @@ pub(crate) async fn run(args: WorkerArgs<ScanSettings>) -> Result<Exit> {
     let (settings, counters) = (args.load()?, Counters::default());
     let record = settings.connect()?;
     let _telemetry = process::init_telemetry(&settings.telemetry(), &settings.name)?;
-    let (place, max_file_bytes) = (&*settings.files, settings.files_max_bytes);
+    let (place, max_file_bytes) = ((&*settings.files, &*settings.site_files), settings.files_max_bytes);
     let scan = build(settings.name.clone(), record, place, &settings.scanner, max_file_bytes, counters.clone())?;
+    let scan = scan.with_part(settings.part.0);
     let working = async {
         // Only a failed self-test is an error here. If the scanner is unreachable, the worker waits for it.
         if let Err(error @ SelfTestError::Unfit { .. }) = scanner(&settings.scanner, max_file_bytes)?.self_test().await
@@ -41,13 +42,13 @@ fn scanner(address: &str, max_file_bytes: u64) -> Result<Scanner> {
 fn build(
     name: String,
     record: Record,
-    place: &str,
+    (files, site_files): (&str, &[String]),
     address: &str,
     max_file_bytes: u64,
     counters: Counters,
 ) -> Result<Scan> {
-    let files = Files::open(place).context("bad configuration: files")?;
-    Ok(Scan::new(name, record, files, scanner(address, max_file_bytes)?, Arc::new(SystemClock), counters))
+    let stores = Stores::open(files, site_files).context("bad configuration: files")?;
+    Ok(Scan::new(name, record, stores, scanner(address, max_file_bytes)?, Arc::new(SystemClock), counters))
 }
 
 /// Builds the worker that a node hosts, if the node's settings name a scanner. `place` is the file store's location and
@@ -56,6 +57,7 @@ pub(crate) fn for_node(
     node: &str,
     scanner: &str,
     place: Option<(&str, &Record)>,
+    site_files: &[String],
     max_file_bytes: u64,
     counters: &Counters,
 ) -> Result<Option<Scan>> {
@@ -65,7 +67,8 @@ pub(crate) fn for_node(
     let Some((place, record)) = place else {
         bail!("bad configuration: scan requires files; set files to the routers' file store");
     };
-    build(format!("scan@{node}"), record.clone(), place, scanner, max_file_bytes, counters.clone()).map(Some)
+    build(format!("scan@{node}"), record.clone(), (place, site_files), scanner, max_file_bytes, counters.clone())
+        .map(Some)
 }
 
 /// Runs the worker inside a node, and restarts it after a failure.

@@ -7,7 +7,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use anyhow::{Context, Result};
 use hansard_domain::bug::{self, Bug};
 use hansard_domain::read::Attached;
-use hansard_domain::{FileId, PersonId, ShardId};
+use hansard_domain::{FileId, PersonId};
 use hansard_files::{Abandoned, Files};
 use hansard_record::{Record, RecordError};
 
@@ -38,8 +38,9 @@ impl Messages for Record {
 
     async fn held(&self) -> Result<BTreeSet<FileId>, RecordError> {
         let mut held = BTreeSet::new();
-        for shard in self.shards().await?.into_iter().filter(|shard| *shard != ShardId::META) {
-            held.extend(self.held_files(shard).await?);
+        // After this call, `sent` also queries every shard. A file of an omitted shard would be deleted.
+        for shard in self.confirmed_room_shards().await? {
+            held.extend(self.held_files(shard.id).await?);
         }
         Ok(held)
     }

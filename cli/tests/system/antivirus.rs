@@ -15,7 +15,8 @@ use hansard_antivirus::eicar_test_file;
 use serde_json::Value;
 
 use crate::audit::as_second_operator;
-use crate::harness::{Cluster, eventually, metric};
+use crate::harness::{Cluster, Port, eventually, get, metric};
+use crate::worker_parts::RunningPart;
 use servers::{Clamd, Icap, SAFE};
 
 /// A proxy in front of clamd that reports a configurable signature version, and can drop connections mid-file.
@@ -229,6 +230,47 @@ async fn files_wait_for_scanner_and_are_rescanned_with_new_signatures() {
     assert!(listed.contains("later.txt") && !listed.contains("locked.zip"), "{listed}");
     let accesses = cluster.run("alice", 0, &["audit", "log", "--kind", "auditor_read"]);
     assert!(accesses.contains("the files in quarantine"), "{accesses}");
+}
+
+// Promise files-are-scanned: A part scans only its own shards, including an added one. When the number of parts
+// changes, the files that no part has scanned are not skipped.
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn scan_part_takes_its_own_shards_and_its_successor_scans_the_rest() {
+    let (clamd, files, port) = (Clamd::start(SAFE), Files::new(), Port::reserve());
+    let (scanner, listen) = (clamd.socket(), port.address().to_string());
+    let cluster = Cluster::start(&["--nodes", "1", "--routers", "1", "--shards", "1", "--no-search"]);
+    // Without its `scan` setting, the node leaves files to a separate worker.
+    let path = cluster.data().join("dev/node1.toml");
+    let settings = std::fs::read_to_string(&path).unwrap().replace("\nscan = ", "\n# scan = ");
+    std::fs::write(&path, &settings).unwrap();
+    cluster.restart_child("node1");
+    let store = settings.lines().find_map(|line| line.strip_prefix("files = ")).unwrap().trim_matches('"');
+    let flags = ["--scanner", &scanner, "--files", store, "--files-max-bytes", "10000000", "--metrics-listen", &listen];
+    let send_to_new_room = |name: &str| {
+        let room = json(&cluster.run("alice", 0, &["room", "create", name, "--output", "json"]));
+        let room = room["id"].as_str().unwrap().to_owned();
+        (send(&cluster, &room, &files.write("notes.txt", name.as_bytes())), room)
+    };
+    let coverage = || -> Vec<String> {
+        let page = get(&format!("http://{listen}"), "/metrics").unwrap_or_default();
+        let samples = page.lines().filter(|line| line.starts_with("hansard_scan_shard_covered{"));
+        let mut values: Vec<String> = samples.map(|line| line.rsplit(' ').next().unwrap().to_owned()).collect();
+        values.sort();
+        values
+    };
+
+    let part = RunningPart::start(&cluster, "scan", "1/2", &flags);
+    let (old_seq, old_room) = send_to_new_room("old");
+    eventually("the first shard is reported as not covered", || coverage() == ["0"]).await;
+    cluster.fill_only("alice", &cluster.add_shards("alice", 1, &[]));
+    let (new_seq, new_room) = send_to_new_room("new");
+    eventually("the file in the added shard is scanned", || files.open(&cluster, &new_room, new_seq).is_ok()).await;
+    assert!(files.open(&cluster, &old_room, old_seq).unwrap_err().contains("waiting for a virus scan"));
+    assert_eq!(coverage(), ["0", "1"]);
+
+    drop(part);
+    let _only = RunningPart::start(&cluster, "scan", "0/1", &flags);
+    eventually("the other file is scanned", || files.open(&cluster, &old_room, old_seq).is_ok()).await;
 }
 
 /// Returns a ZIP archive whose header marks it as password-protected.

@@ -7,8 +7,9 @@ use hansard_proto::v1::Visibility;
 use crate::harness::{Cluster, Over, Person, eventually, get, metric, ready, shared};
 
 /// The allowed label names. None identifies a room, user or token.
-const LABELS: [&str; 15] = [
+const LABELS: [&str; 16] = [
     "worker",
+    "part",
     "shard",
     "reason",
     "transport",
@@ -49,9 +50,10 @@ fn exported_metrics_match_the_documented_metrics() {
     }
     for row in rows {
         // A metric with a `reason` label appears only after its first sample, and a scan metric only if there is a
-        // virus scanner.
+        // virus scanner. Likewise, this cluster runs no part of the digest worker.
+        let needs_worker = row[0].starts_with("hansard_scan_") || row[0] == "hansard_digest_part_running";
         assert!(
-            row[2] == "reason" || row[0].starts_with("hansard_scan_") || shown.contains(row[0]),
+            row[2] == "reason" || needs_worker || shown.contains(row[0]),
             "{} is in docs/operate/metrics.md but is not exported",
             row[0]
         );

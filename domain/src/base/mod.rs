@@ -1,9 +1,11 @@
 //! The basic types that every other module uses: ids, entry kinds, refusals, and encoding primitives.
 
+mod added_slot;
 pub mod bug;
 pub mod ids;
 pub mod kind;
 pub mod matching;
+pub mod part;
 pub mod refusal;
 pub mod stored_text;
 pub(crate) mod wire;

@@ -58,6 +58,15 @@ pub(super) fn searches(node: &Node, encoder: &mut DescriptorEncoder<'_>) -> Resu
     Ok(())
 }
 
+/// Reports the number of shards that a search through this node would miss. It is 0 if no search worker is
+/// connected, because search is optional.
+pub(super) fn search_coverage(node: &Node, encoder: &mut DescriptorEncoder<'_>) -> Result<(), fmt::Error> {
+    let uncovered = node.member.view().and_then(|view| node.search_workers.uncovered_shards(&view));
+    let gauge = ConstGauge::new(i64::try_from(uncovered.unwrap_or(0)).unwrap_or(i64::MAX));
+    let (name, help) = ("node_search_uncovered_shards", "Shards that no connected search worker indexes");
+    gauge.encode(encoder.encode_descriptor(name, help, None, gauge.metric_type())?)
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

@@ -4,15 +4,16 @@
 use std::collections::HashMap;
 use std::sync::{Arc, Mutex, PoisonError};
 
+use hansard_domain::part::Part;
 use hansard_domain::read::RecordEntry;
 use hansard_domain::{Content, Kind, PersonId, ShardId};
 use hansard_record::{Record, RecordError, Worker};
 use hansard_runtime::Clock;
-use tokio::sync::mpsc;
+use tokio::sync::{OnceCell, mpsc};
 
 use crate::resets::{MAX_RESET_AGE_US, reset_requested_for};
 
-/// The maximum number of tracked users. It is more than any company with one cluster has.
+/// The maximum number of users that one part tracks.
 const MAX_TRACKED_USERS: usize = 500_000;
 /// The number of past `meta` entries that a new worker reads. It is about one day's worth in a large company.
 const META_LOOKBACK_ENTRIES: u64 = 10_000;
@@ -20,16 +21,33 @@ const META_LOOKBACK_ENTRIES: u64 = 10_000;
 /// The worker that tracks when each user was last active in a room.
 pub(crate) struct ActivityTracker {
     name: String,
+    part: Part,
     record: Record,
     clock: Arc<dyn Clock>,
     /// Receives the users for whom a password reset was requested.
     resets: mpsc::Sender<PersonId>,
     last_us: Mutex<HashMap<PersonId, i64>>,
+    /// The shards that existed when the worker started.
+    initial_shards: OnceCell<Vec<ShardId>>,
 }
 
 impl ActivityTracker {
-    pub(crate) fn new(name: &str, record: Record, clock: Arc<dyn Clock>, resets: mpsc::Sender<PersonId>) -> Self {
-        Self { name: name.to_owned(), record, clock, resets, last_us: Mutex::default() }
+    pub(crate) fn new(
+        name: &str,
+        part: Part,
+        record: Record,
+        clock: Arc<dyn Clock>,
+        resets: mpsc::Sender<PersonId>,
+    ) -> Self {
+        Self {
+            name: part.worker_name(name),
+            part,
+            record,
+            clock,
+            resets,
+            last_us: Mutex::default(),
+            initial_shards: OnceCell::new(),
+        }
     }
 
     /// Returns the time of the user's last observed activity in Unix microseconds, or 0 if there was none.
@@ -44,9 +62,10 @@ impl Worker for ActivityTracker {
     }
 
     /// A new worker skips past room activity, which adds no information. It reads recent `meta` entries, because
-    /// password resets requested there may still be pending.
+    /// password resets requested there may still be pending. A shard that is added later is read from its first entry.
     async fn start_index(&self, shard: ShardId) -> Result<Option<u64>, RecordError> {
-        if self.record.cursor(&self.name, shard).await?.is_some() {
+        let initial_shards = self.initial_shards.get_or_try_init(|| self.record.shards()).await?;
+        if !initial_shards.contains(&shard) || self.record.cursor(&self.name, shard).await?.is_some() {
             return Ok(None);
         }
         let size = self.record.size(shard).await?;
@@ -57,13 +76,14 @@ impl Worker for ActivityTracker {
         if shard == ShardId::META {
             let since_us = self.clock.now_us() - MAX_RESET_AGE_US;
             let fresh = entries.iter().filter(|entry| entry.header.time_us > since_us);
-            for person in fresh.filter_map(reset_requested_for) {
+            for person in fresh.filter_map(reset_requested_for).filter(|person| self.part.has_person(*person)) {
                 // If the queue is full, the request is dropped here, but a second operator can still approve it.
                 let _ = self.resets.try_send(person);
             }
             return Ok(());
         }
-        let in_rooms = entries.iter().filter(|entry| entry.header.room.is_some() && !is_automatic(entry));
+        let own = entries.iter().filter(|entry| self.part.has_person(entry.header.actor));
+        let in_rooms = own.filter(|entry| entry.header.room.is_some() && !is_automatic(entry));
         let mut last_us = self.last_us.lock().unwrap_or_else(PoisonError::into_inner);
         for entry in in_rooms {
             if last_us.len() >= MAX_TRACKED_USERS {

@@ -3,6 +3,7 @@
 use std::path::PathBuf;
 use std::time::Duration;
 
+use hansard_domain::part::Part;
 use hansard_record::RecordError;
 use lettre::message::Mailbox;
 
@@ -10,6 +11,8 @@ use lettre::message::Mailbox;
 pub struct DigestConfig {
     /// The worker name under which the cluster stores this worker's cursors.
     pub name: String,
+    /// The users to whom this process sends e-mail.
+    pub part: Part,
     /// The company's mail server: `smtps://HOST`, or `smtp://HOST` with STARTTLS.
     pub server: String,
     /// Disables STARTTLS for `smtp://`.
@@ -85,6 +88,7 @@ impl DigestConfig {
 pub(crate) fn config() -> DigestConfig {
     DigestConfig {
         name: "digest".to_owned(),
+        part: Part::ONLY,
         server: "smtp://127.0.0.1:25".to_owned(),
         plaintext: true,
         ca: None,

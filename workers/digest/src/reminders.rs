@@ -3,12 +3,12 @@
 //! A worker claims a reminder for a few minutes, and completes it once the mail server has accepted the e-mail. The
 //! worker therefore stores no state.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::convert::Infallible;
 use std::time::Duration;
 
-use hansard_domain::ShardId;
 use hansard_domain::limits::MAX_PAGE;
+use hansard_domain::{PersonId, ShardId};
 use hansard_proto::cluster::v1 as wire;
 
 use crate::addressee::Addressee;
@@ -25,16 +25,17 @@ const STALE_US: i64 = 24 * 3_600 * 1_000_000;
 impl Digest {
     /// Sends reminders as they become due. Never returns.
     pub(crate) async fn reminders(&self) -> Infallible {
+        let mut listed = BTreeSet::new();
         loop {
-            if let Err(error) = self.remind().await {
+            if let Err(error) = self.remind(&mut listed).await {
                 tracing::warn!(%error, "failed to process reminders; retrying");
             }
             tokio::time::sleep(POLL_INTERVAL.min(self.config.poll_interval)).await;
         }
     }
 
-    /// Sends each user one e-mail for all their due reminders.
-    async fn remind(&self) -> Result<(), DigestError> {
+    /// Sends each user one e-mail for all their due reminders. `listed` holds the users that the previous poll found.
+    async fn remind(&self, listed: &mut BTreeSet<bytes::Bytes>) -> Result<(), DigestError> {
         let mut shards_of: BTreeMap<bytes::Bytes, Vec<ShardId>> = BTreeMap::new();
         for shard in self.record.shards().await?.into_iter().filter(|shard| *shard != ShardId::META) {
             // A shard without a leader delays only its own reminders.
@@ -43,6 +44,12 @@ impl Digest {
                 Err(error) => tracing::warn!(%error, %shard, "failed to read a shard's reminders; retrying"),
             }
         }
+        // A shard lists only its oldest reminders, so those of a stopped part would hide all others. A part therefore
+        // also sends the reminders that another part has left since the previous poll.
+        let overdue = std::mem::replace(listed, shards_of.keys().cloned().collect());
+        let is_own =
+            |person: &[u8]| PersonId::from_slice(person).is_ok_and(|person| self.config.part.has_person(person));
+        shards_of.retain(|person, _| is_own(person) || overdue.contains(person));
         for people in shards_of.keys().cloned().collect::<Vec<_>>().chunks(MAX_PAGE) {
             let request = wire::ListAddresseesRequest { people: people.to_vec(), ..Default::default() };
             for person in self.record.addressees(request).await?.people {

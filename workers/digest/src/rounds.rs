@@ -5,6 +5,7 @@ use std::convert::Infallible;
 use std::sync::Arc;
 
 use hansard_domain::meta::identity::DigestSettings;
+use hansard_domain::part::Part;
 use hansard_domain::{PersonId, ShardId};
 use hansard_proto::cluster::v1 as wire;
 use hansard_proto::convert::bytes;
@@ -12,6 +13,8 @@ use hansard_record::{Record, RecordError, Until};
 use hansard_runtime::{Clock, Metrics};
 use lettre::message::Mailbox;
 use prometheus_client::metrics::counter::Counter;
+use prometheus_client::metrics::family::Family;
+use prometheus_client::metrics::gauge::Gauge;
 use tokio::sync::{Mutex, mpsc};
 
 use crate::activity::ActivityTracker;
@@ -35,6 +38,7 @@ const RESET_QUEUE_LEN: usize = 1_000;
 pub struct Counters {
     pub(crate) sent: Counter,
     pub(crate) failed: Counter,
+    parts: Family<[(&'static str, String); 1], Gauge>,
 }
 
 impl Counters {
@@ -42,7 +46,19 @@ impl Counters {
         metrics.register(|registry| {
             registry.register("digests_sent", "E-mails accepted by the mail server", self.sent.clone());
             registry.register("digests_failed", "Failed e-mail delivery attempts", self.failed.clone());
+            registry.register(
+                "digest_part_running",
+                "Whether this process runs a part of the worker",
+                self.parts.clone(),
+            );
         });
+    }
+
+    /// Reports this part as running and its siblings as not, so that an alert can find a part that no process runs.
+    fn set_part(&self, own: Part) {
+        for part in own.siblings() {
+            self.parts.get_or_create(&[("part", part.to_string())]).set((part == own).into());
+        }
     }
 }
 
@@ -82,7 +98,9 @@ impl Digest {
         let from = config.sender()?;
         let mailer = Mailer::new(&config, from.email.domain())?;
         let (reset_sender, resets) = mpsc::channel(RESET_QUEUE_LEN);
-        let activity = Arc::new(ActivityTracker::new(&config.name, record.clone(), clock.clone(), reset_sender));
+        let activity =
+            Arc::new(ActivityTracker::new(&config.name, config.part, record.clone(), clock.clone(), reset_sender));
+        counters.set_part(config.part);
         Ok(Self { config, from, mailer, record, activity, resets: Mutex::new(resets), clock, counters })
     }
 
@@ -91,14 +109,17 @@ impl Digest {
     /// # Errors
     /// Fails on errors that a retry cannot fix, such as a refused certificate or another process with the same name.
     pub async fn run(&self) -> Result<Infallible, DigestError> {
+        // Of a shard that is confined to other sites, the headers are enough to tell who is active.
+        let feed = self.record.without_content();
         tokio::select! {
-            ended = hansard_record::run(&self.record, self.activity.clone(), Until::Stopped) => {
+            ended = hansard_record::run(&feed, self.activity.clone(), Until::Stopped) => {
                 ended?;
                 Err(DigestError::Record(RecordError::Work("the audit log feed has ended".to_owned())))
             }
             never = self.rounds() => match never {},
             never = self.reminders() => match never {},
             never = self.resets() => match never {},
+            never = self.record.forget_former_parts(&self.config.name, self.config.part) => match never {},
         }
     }
 
@@ -123,9 +144,11 @@ impl Digest {
                     .get(&recipient.person)
                     .is_none_or(|plan| plan.next_check_us <= now_us || plan.preferences != recipient.preferences)
             };
-            let due: Vec<Addressee> = page.people.into_iter().filter_map(Addressee::from_wire).filter(is_due).collect();
-            for part in due.chunks(USERS_PER_QUERY) {
-                self.check_users(part, &shards, plans).await?;
+            let people = page.people.into_iter().filter_map(Addressee::from_wire);
+            let own = people.filter(|recipient| self.config.part.has_person(recipient.person));
+            let due: Vec<Addressee> = own.filter(is_due).collect();
+            for chunk in due.chunks(USERS_PER_QUERY) {
+                self.check_users(chunk, &shards, plans).await?;
             }
             if after.is_empty() {
                 return Ok(());

@@ -3,6 +3,7 @@
 use std::path::PathBuf;
 
 use hansard_domain::meta::identity::push::is_host_pattern;
+use hansard_domain::part::Part;
 
 /// The maximum number of allowed push services. Each has its own queue and connections.
 const MAX_HOSTS: usize = 32;
@@ -19,6 +20,8 @@ pub struct PushConfig {
     pub proxy: String,
     /// A PEM file of CAs that are trusted in addition to the system's.
     pub ca: Option<PathBuf>,
+    /// The users whom this process notifies.
+    pub part: Part,
 }
 
 #[derive(Debug, thiserror::Error)]

@@ -9,7 +9,8 @@
 //! | `service` | posts to one push service (RFC 8030), with separate limits for each service |
 //! | `https`, `encrypt`, `vapid` | connections, the body (RFC 8291), and the sender's signature (RFC 8292) |
 //!
-//! The worker stores no state. Repeating a push is harmless, because browsers show each message only once.
+//! The worker stores no state. Repeating a push is harmless, because browsers show each message only once. Each part
+//! of a split worker polls all shards and notifies only its own users, so the limits per user still hold.
 
 mod config;
 mod dispatch;
@@ -56,7 +57,9 @@ impl Push {
         let vapid = vapid::Vapid::load(&config.key, config.contact)?;
         let services = config.hosts.iter().map(|_| service::Service::new()).collect();
         let sender = PushSender { key: vapid.public_key().to_vec(), hosts: config.hosts };
-        Ok(Self { record, clock, sender, services, vapid, https, schedule: schedule::Schedule::default(), counters })
+        let schedule = schedule::Schedule::new(config.part);
+        counters.set_part(config.part);
+        Ok(Self { record, clock, sender, services, vapid, https, schedule, counters })
     }
 
     /// Sends pushes until an error occurs. The future can be dropped at any time.

@@ -8,11 +8,14 @@ use std::time::Duration;
 use chrono::DateTime;
 use hansard_domain::PersonId;
 use hansard_domain::meta::identity::push::{PushAction, Subscription, service_of};
+use hansard_domain::part::Part;
 use hansard_record::RecordError;
 use hansard_runtime::Metrics;
 use hansard_runtime::bucket::Bucket;
 use http::{Request, header, response};
 use prometheus_client::metrics::counter::Counter;
+use prometheus_client::metrics::family::Family;
+use prometheus_client::metrics::gauge::Gauge;
 use tokio::sync::Semaphore;
 use tokio::time::{Instant, sleep, timeout};
 use tower::BoxError;
@@ -42,6 +45,7 @@ pub struct Counters {
     sent: Counter,
     failed: Counter,
     expired: Counter,
+    parts: Family<[(&'static str, String); 1], Gauge>,
 }
 
 impl Counters {
@@ -50,7 +54,19 @@ impl Counters {
             registry.register("pushes_sent", "Notifications accepted by a push service", self.sent.clone());
             registry.register("pushes_failed", "Failed push attempts and dropped notifications", self.failed.clone());
             registry.register("pushes_expired", "Notifications sent to expired subscriptions", self.expired.clone());
+            registry.register(
+                "push_part_running",
+                "Whether this process runs a part of the worker",
+                self.parts.clone(),
+            );
         });
+    }
+
+    /// Reports this part as running and its siblings as not, so that an alert can find a part that no process runs.
+    pub(crate) fn set_part(&self, own: Part) {
+        for part in own.siblings() {
+            self.parts.get_or_create(&[("part", part.to_string())]).set((part == own).into());
+        }
     }
 }
 

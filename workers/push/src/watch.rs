@@ -10,7 +10,7 @@ use futures_util::stream::{self, StreamExt, TryStreamExt};
 use hansard_domain::meta::identity::push::PushAction;
 use hansard_domain::{PersonId, ShardId};
 use hansard_proto::cluster::v1::{ListNotifiedRequest, ListNotifiedResponse};
-use hansard_record::RecordError;
+use hansard_record::{RecordError, SHARD_POLL_INTERVAL};
 use tokio::time::{Instant, sleep};
 
 use crate::schedule::PushKind;
@@ -19,7 +19,6 @@ use crate::{Push, retry};
 pub(crate) const POLL_INTERVAL: Duration = Duration::from_secs(1);
 /// The number of polls for which a message is delayed, so that users who have the room open read it and get no push.
 const GRACE_POLLS: usize = 3;
-const SHARDS_POLL: Duration = Duration::from_secs(30);
 /// How far back a starting worker reads, so that a restart loses no push. It is limited both in entries per shard and
 /// in time.
 const CATCH_UP_ENTRIES: u64 = 10_000;
@@ -43,24 +42,27 @@ impl Push {
     }
 
     pub(crate) async fn watch(&self) -> Result<Infallible, RecordError> {
-        let shards = stream::try_unfold(HashSet::new(), |mut watched| async move {
+        let initial: HashSet<ShardId> = retry(|| self.record.shards()).await?.into_iter().collect();
+        let added = stream::try_unfold(initial.clone(), |mut watched| async move {
             loop {
                 if let Some(shard) = retry(|| self.record.shards()).await?.into_iter().find(|it| watched.insert(*it)) {
                     return Ok::<_, RecordError>(Some((shard, watched)));
                 }
-                sleep(SHARDS_POLL).await;
+                sleep(SHARD_POLL_INTERVAL).await;
             }
         });
-        shards.boxed().try_for_each_concurrent(None, |shard| self.watch_shard(shard)).await?;
+        let shards = stream::iter(initial.clone()).map(Ok).chain(added).boxed();
+        shards.try_for_each_concurrent(None, |shard| self.watch_shard(shard, !initial.contains(&shard))).await?;
         unreachable!("the stream of shards has no end")
     }
 
-    async fn watch_shard(&self, shard: ShardId) -> Result<(), RecordError> {
+    /// Polls one shard. A shard that `is_new` since the worker started is read from its first entry.
+    async fn watch_shard(&self, shard: ShardId, is_new: bool) -> Result<(), RecordError> {
         let (kind, grace) =
             if shard == ShardId::META { (PushKind::Test, 1) } else { (PushKind::Messages, GRACE_POLLS) };
         let since_us = self.clock.now_us() - CATCH_UP_US;
-        let from =
-            self.list_notified(shard, &ListNotifiedRequest::default()).await?.entries.saturating_sub(CATCH_UP_ENTRIES);
+        let size = self.list_notified(shard, &ListNotifiedRequest::default()).await?.entries;
+        let from = if is_new { 0 } else { size.saturating_sub(CATCH_UP_ENTRIES) };
         let mut request = ListNotifiedRequest { from, since_us, reminders_from_us: since_us, ..Default::default() };
         // `sizes` holds the audit log's size at the last polls. `reminders` maps each listed reminder to whether it was
         // pushed.

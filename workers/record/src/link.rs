@@ -14,7 +14,7 @@ use tonic::transport::Channel;
 use tonic::{Code, Status};
 
 use crate::error::RecordError;
-use crate::locations::ShardLocations;
+use crate::locations::{ShardInfo, ShardLocations};
 
 pub(crate) type Client = RecordServiceClient<Channel>;
 
@@ -27,6 +27,8 @@ pub(crate) const RESPONSE_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// The maximum size of a message from a node.
 pub(crate) const MAX_MESSAGE_BYTES: usize = 4 << 20;
+
+pub(crate) const LIST_REPLICAS: wire::ListReplicasRequest = wire::ListReplicasRequest { supports_added_shards: true };
 
 /// Sends `$request` to a shard's leader, and returns its response. This is a macro, because the responses share the
 /// fields `done` and `leader` but no trait.
@@ -68,6 +70,7 @@ pub struct Cursor {
 #[derive(Clone)]
 pub struct Record {
     pub(crate) shared: Arc<Shared>,
+    pub(crate) without_content: bool,
 }
 
 pub(crate) struct Shared {
@@ -91,11 +94,25 @@ impl Record {
     pub fn new(config: RecordConfig, transport: Arc<dyn Transport>) -> Result<Self, RecordError> {
         let tls = config.tls.as_ref().map(Tls::load).transpose()?;
         config.tls.as_ref().map(|tls| tls.check_site(&config.site)).transpose()?;
-        Ok(Self { shared: Arc::new(Shared { config, transport, tls, state: Mutex::default() }) })
+        Ok(Self {
+            shared: Arc::new(Shared { config, transport, tls, state: Mutex::default() }),
+            without_content: false,
+        })
+    }
+
+    /// Returns a client that can also follow the shards that are confined to other sites. Their entries arrive as if
+    /// their content had been erased.
+    #[must_use]
+    pub fn without_content(&self) -> Self {
+        Self { without_content: true, ..self.clone() }
     }
 
     pub fn retry_timeout(&self) -> Duration {
         self.shared.config.retry_timeout
+    }
+
+    pub fn site(&self) -> &str {
+        &self.shared.config.site
     }
 
     pub async fn cluster(&self) -> Result<String, RecordError> {
@@ -105,14 +122,6 @@ impl Record {
     /// Returns the shards that had a forced failover, each with the Raft term in which it resumed.
     pub async fn failovers(&self) -> Result<std::collections::BTreeMap<ShardId, u64>, RecordError> {
         Ok(self.shared.refresh_locations().await?.failovers)
-    }
-
-    /// Returns all shards, including `meta`.
-    ///
-    /// # Errors
-    /// Fails if no node responds, or if the certificate is refused.
-    pub async fn shards(&self) -> Result<Vec<ShardId>, RecordError> {
-        Ok(self.shared.refresh_locations().await?.shards())
     }
 
     /// Returns the length of a shard's audit log, including all entries acknowledged before the call.
@@ -269,6 +278,17 @@ impl Shared {
         self.state.lock().unwrap_or_else(PoisonError::into_inner).locations.clone()
     }
 
+    pub(crate) fn room_shard(&self, shard: ShardId) -> Option<ShardInfo> {
+        self.state.lock().unwrap_or_else(PoisonError::into_inner).locations.room_shard(shard).cloned()
+    }
+
+    /// Merges a node's report into the known locations, and returns the result.
+    pub(crate) fn renew_locations(&self, report: wire::ListReplicasResponse) -> Result<ShardLocations, RecordError> {
+        let mut state = self.state.lock().unwrap_or_else(PoisonError::into_inner);
+        state.locations.renew(report.into())?;
+        Ok(state.locations.clone())
+    }
+
     /// Creates a channel to a node, which connects on first use.
     pub(crate) fn channel(&self, address: &str) -> Result<Channel, RecordError> {
         Ok(channel(self.transport.clone(), address, self.tls.clone(), Role::Node)?)
@@ -305,14 +325,9 @@ impl Shared {
             let addresses = self.config.nodes.iter().map(String::as_str).chain(known.addresses());
             for address in addresses {
                 let mut client = self.client(address)?;
-                let request = client.list_replicas(wire::ListReplicasRequest {});
+                let request = client.list_replicas(LIST_REPLICAS);
                 match tokio::time::timeout(RESPONSE_TIMEOUT, request).await {
-                    Ok(Ok(response)) => {
-                        let locations = ShardLocations::from(response.into_inner());
-                        let mut state = self.state.lock().unwrap_or_else(PoisonError::into_inner);
-                        state.locations.renew(locations)?;
-                        return Ok(state.locations.clone());
-                    }
+                    Ok(Ok(response)) => return self.renew_locations(response.into_inner()),
                     Ok(Err(status)) if !is_retryable(&status) => return Err(refused(address, &status)),
                     Ok(Err(status)) => why = format!("{address}: {}", status.message()),
                     Err(_) => why = format!("{address} did not respond"),

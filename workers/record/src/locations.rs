@@ -3,6 +3,8 @@
 use std::collections::BTreeMap;
 use std::hash::{DefaultHasher, Hash, Hasher};
 
+use hansard_domain::bug::{self, Bug};
+use hansard_domain::part::Part;
 use hansard_domain::{ClusterId, ShardId};
 use hansard_proto::cluster::v1 as wire;
 
@@ -14,6 +16,27 @@ pub(crate) struct NodeLocation {
     pub(crate) address: String,
 }
 
+/// A shard that holds rooms.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct ShardInfo {
+    pub id: ShardId,
+    /// The shard's position among the room shards, which never changes.
+    pub ordinal: usize,
+    /// Whether the shard was added after the cluster was created.
+    pub is_added: bool,
+    /// The sites to which the shard is confined. Empty if it is not confined.
+    pub confined: Vec<String>,
+    /// Whether the nodes refuse this worker the shard's content, because its certificate names none of those sites.
+    pub is_withheld: bool,
+}
+
+impl ShardInfo {
+    /// Whether a worker with this part takes the shard: the shard is in the part, and the worker may read it.
+    pub fn is_in(&self, part: Part) -> bool {
+        part.has_shard(self.ordinal) && !self.is_withheld
+    }
+}
+
 /// The nodes that hold each shard, as last reported by a node.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct ShardLocations {
@@ -23,6 +46,7 @@ pub(crate) struct ShardLocations {
     pub(crate) failovers: BTreeMap<ShardId, u64>,
     nodes: BTreeMap<u64, NodeLocation>,
     shards: BTreeMap<ShardId, (Vec<u64>, u64)>,
+    room_shards: BTreeMap<ShardId, ShardInfo>,
     /// The voters and observers of each shard, if the cluster has offices.
     near_readers: BTreeMap<ShardId, Vec<u64>>,
 }
@@ -39,12 +63,18 @@ impl From<wire::ListReplicasResponse> for ShardLocations {
             Some((ShardId::from_slice(&shard.shard).ok()?, [&shard.nodes[..], &shard.observers].concat()))
         });
         let near_readers = near_readers.collect();
+        let ids = response.shards.iter().filter_map(|shard| Some((ShardId::from_slice(&shard.shard).ok()?, shard)));
+        let room_shards = ids.filter(|(id, _)| *id != ShardId::META).enumerate().map(|(ordinal, (id, shard))| {
+            let (is_added, confined, is_withheld) = (shard.added, shard.confined.clone(), shard.withheld);
+            (id, ShardInfo { id, ordinal, is_added, confined, is_withheld })
+        });
+        let room_shards = room_shards.collect();
         let shards = response.shards.into_iter().filter_map(|shard| {
             let id = ShardId::from_slice(&shard.shard).ok()?;
             Some((id, (shard.nodes, shard.leader)))
         });
         let cluster = ClusterId::from_slice(&response.cluster).map_or_else(|_| String::new(), |id| id.to_string());
-        Self { cluster, failovers, nodes: nodes.collect(), shards: shards.collect(), near_readers }
+        Self { cluster, failovers, nodes: nodes.collect(), shards: shards.collect(), room_shards, near_readers }
     }
 }
 
@@ -61,6 +91,16 @@ impl ShardLocations {
         for (shard, term) in std::mem::take(&mut self.failovers) {
             report.failovers.entry(shard).and_modify(|report| *report = term.max(*report)).or_insert(term);
         }
+        if bug::is(Bug::WorkerKeepsOldShardList) && !self.room_shards.is_empty() {
+            report.room_shards.clone_from(&self.room_shards);
+        }
+        // Nor may it know about an added shard.
+        for (id, shard) in std::mem::take(&mut self.room_shards) {
+            report.room_shards.entry(id).or_insert(shard);
+        }
+        for (id, replicas) in std::mem::take(&mut self.shards) {
+            report.shards.entry(id).or_insert(replicas);
+        }
         *self = report;
         Ok(())
     }
@@ -70,9 +110,21 @@ impl ShardLocations {
         self.shards.keys().copied().collect()
     }
 
-    /// Returns the first room shard, which stores the cursors for `meta`.
+    /// Returns the shards that hold rooms, in the order of their ordinals.
+    pub(crate) fn room_shards(&self) -> Vec<ShardInfo> {
+        let mut shards: Vec<_> = self.room_shards.values().cloned().collect();
+        shards.sort_by_key(|shard| shard.ordinal);
+        shards
+    }
+
+    pub(crate) fn room_shard(&self, shard: ShardId) -> Option<&ShardInfo> {
+        self.room_shards.get(&shard)
+    }
+
+    /// Returns the shard that stores the cursors for `meta`: the initial room shard with the lowest id. An added shard
+    /// may have a lower id, but the cursors cannot move.
     pub(crate) fn first(&self) -> Option<ShardId> {
-        self.shards.keys().copied().find(|shard| *shard != ShardId::META)
+        self.room_shards.values().find(|shard| !shard.is_added).map(|shard| shard.id)
     }
 
     pub(crate) fn address(&self, node: u64) -> Option<&str> {
@@ -154,6 +206,41 @@ mod tests {
             locations.renew(report(term)).unwrap();
             assert_eq!(locations.failovers[&ShardId::from_bytes([7; 16])], known);
         }
+    }
+
+    /// Returns a report of `meta` and the room shards whose ids repeat these bytes. All but the first two were added.
+    fn report_of(ids: &[u8]) -> wire::ListReplicasResponse {
+        let shard = |(position, byte): (usize, &u8)| wire::ShardReplicas {
+            shard: vec![*byte; 16].into(),
+            added: position > 2,
+            ..Default::default()
+        };
+        let shards = [0].iter().chain(ids).enumerate().map(shard).collect();
+        wire::ListReplicasResponse { cluster: vec![1; 16].into(), shards, ..Default::default() }
+    }
+
+    fn taken(locations: &ShardLocations, part: &str) -> Vec<u8> {
+        let shards = locations.room_shards().into_iter().filter(|shard| shard.is_in(part.parse().unwrap()));
+        shards.map(|shard| shard.id.as_bytes()[0]).collect()
+    }
+
+    #[test]
+    fn shard_list_grows_and_a_stale_report_does_not_shrink_it() {
+        let mut locations = ShardLocations::default();
+        for (reported, known) in [(&[9, 5][..], &[9, 5][..]), (&[9, 5, 2], &[9, 5, 2]), (&[9, 5], &[9, 5, 2])] {
+            locations.renew(report_of(reported).into()).unwrap();
+            assert_eq!(taken(&locations, "0/1"), known);
+            assert_eq!(locations.shards().len(), known.len() + 1);
+            assert_eq!(locations.first(), Some(ShardId::from_bytes([5; 16])), "the cursors for meta stay in place");
+        }
+    }
+
+    #[test]
+    fn part_takes_shards_by_ordinal_unless_they_are_withheld() {
+        let mut report = report_of(&[9, 5, 2, 7, 3]);
+        report.shards[3].withheld = true;
+        let locations = ShardLocations::from(report);
+        assert_eq!((taken(&locations, "0/2"), taken(&locations, "1/2")), (vec![9, 3], vec![5, 7]));
     }
 
     #[test]

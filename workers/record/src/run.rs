@@ -11,16 +11,21 @@ use tokio::task::JoinSet;
 
 use crate::error::RecordError;
 use crate::link::Record;
+use crate::locations::ShardInfo;
+use crate::shards::SHARD_POLL_INTERVAL;
 
 /// The minimum interval between cursor updates, each of which is a command in the shard.
 const SAVE_INTERVAL: Duration = Duration::from_secs(2);
-
-const SHARD_POLL_INTERVAL: Duration = Duration::from_secs(30);
 
 /// A consumer of the audit log. Each shard's entries arrive in order, and shards are processed concurrently.
 pub trait Worker: Send + Sync + 'static {
     /// The name under which the cluster stores the worker's cursors.
     fn name(&self) -> &str;
+
+    /// Whether [`run`] gives the worker the entries of this room shard. It always gives it those of `meta`.
+    fn follows(&self, _shard: &ShardInfo) -> bool {
+        true
+    }
 
     /// Returns the index of the first unprocessed entry according to the worker's own state, or `None` to resume from
     /// its stored cursor.
@@ -47,7 +52,8 @@ pub enum Until {
     Stopped,
 }
 
-/// Runs a worker, and returns the index that it reached in each shard. The future can be dropped at any time.
+/// Runs a worker, and returns the index that it reached in each shard. The future can be dropped at any time. With
+/// [`Until::Stopped`], the worker also gets the shards that are added while it runs.
 ///
 /// # Errors
 /// Returns the first error from any shard.
@@ -57,17 +63,21 @@ pub async fn run(
     until: Until,
 ) -> Result<BTreeMap<ShardId, u64>, RecordError> {
     let (mut ends, mut shards) = (BTreeMap::new(), JoinSet::new());
+    let followed = |listed: Vec<ShardInfo>| -> Vec<ShardId> {
+        let rooms = listed.iter().filter(|shard| worker.follows(shard)).map(|shard| shard.id);
+        std::iter::once(ShardId::META).chain(rooms).collect()
+    };
     if until == Until::Now {
-        for shard in record.shards().await? {
+        for shard in followed(record.confirmed_room_shards().await?) {
             ends.insert(shard, record.size(shard).await?);
         }
-        run_to(record, worker, &ends).await?;
+        run_to(record, worker.clone(), &ends).await?;
         return Ok(ends);
     }
     loop {
-        match record.shards().await {
+        match record.room_shard_list().await {
             Ok(found) => {
-                for shard in found {
+                for shard in followed(found) {
                     if ends.insert(shard, 0).is_none() {
                         shards.spawn(run_shard(record.clone(), worker.clone(), shard, None));
                     }

@@ -4,9 +4,9 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::Duration;
 
-use hansard_domain::PersonId;
+use hansard_domain::{PersonId, ShardId};
 use hansard_proto::cluster::v1::{self as wire, answer_searches_request::Answer};
-use hansard_proto::convert::id_of_bytes;
+use hansard_proto::convert::{bytes, id_of_bytes};
 use hansard_proto::rpc::Status;
 use tokio::sync::mpsc;
 use tokio::task::{AbortHandle, JoinSet};
@@ -31,11 +31,16 @@ pub trait SearchHandler: Send + Sync + 'static {
     /// Returns the time up to which all entries are searchable, in Unix microseconds, or 0 if it is unknown.
     fn searched_us(&self) -> i64;
 
-    /// Runs a search over the messages that the user may see, or with `audit_access` over an auditor's scopes.
+    /// Returns the shards in the index. The list may only grow.
+    fn shards(&self) -> Vec<ShardId>;
+
+    /// Runs a search over the messages that the user may see, or with `audit_access` over an auditor's scopes. It
+    /// covers only `shards`. If that list is empty, the node expects results from all shards.
     fn answer(
         &self,
         person: PersonId,
         search: wire::Search,
+        shards: Vec<ShardId>,
         audit_access: Option<wire::Looking>,
     ) -> impl Future<Output = Result<wire::Found, Status>> + Send;
 }
@@ -95,13 +100,19 @@ async fn serve_stream(
 ) -> Result<(), String> {
     let (responses, sent) = mpsc::channel(RESPONSE_QUEUE_LEN);
     let site = record.shared.config.site.clone();
-    let progress = |handler: &Arc<_>| wire::AnswerSearchesRequest {
-        worker: worker.to_owned(),
-        site: site.clone(),
-        searched_us: SearchHandler::searched_us(&**handler),
-        ..wire::AnswerSearchesRequest::default()
+    let mut reported_shards = None;
+    let mut progress = || {
+        let shards = handler.shards();
+        let has_changed = reported_shards.replace(shards.len()) != Some(shards.len());
+        wire::AnswerSearchesRequest {
+            worker: worker.to_owned(),
+            site: site.clone(),
+            searched_us: handler.searched_us(),
+            indexed: has_changed.then(|| wire::IndexedShards { shards: shards.into_iter().map(bytes).collect() }),
+            ..wire::AnswerSearchesRequest::default()
+        }
     };
-    responses.send(progress(handler)).await.map_err(|error| error.to_string())?;
+    responses.send(progress()).await.map_err(|error| error.to_string())?;
     let mut client = record.shared.connect(address).map_err(|error| error.to_string())?;
     let opened = timeout(IDLE_TIMEOUT, client.answer_searches(ReceiverStream::new(sent))).await;
     let opened = opened.map_err(|_| "timed out".to_owned())?;
@@ -119,7 +130,7 @@ async fn serve_stream(
                 }
             }
             _ = tick.tick() => {
-                responses.send(progress(handler)).await.map_err(|error| error.to_string())?;
+                responses.send(progress()).await.map_err(|error| error.to_string())?;
             }
             Some(_) = in_flight.join_next() => {}
         }
@@ -132,8 +143,14 @@ async fn answer(
     responses: mpsc::Sender<wire::AnswerSearchesRequest>,
 ) {
     let Ok(person) = id_of_bytes("person", &request.person) else { return };
+    let Ok(shards) =
+        request.shards.iter().map(|shard| id_of_bytes("shards", shard)).collect::<Result<Vec<ShardId>, _>>()
+    else {
+        return;
+    };
     let time_limit = Duration::from_millis(request.deadline_ms.into());
-    let found = timeout(time_limit, handler.answer(person, request.search.unwrap_or_default(), request.looking)).await;
+    let search = request.search.unwrap_or_default();
+    let found = timeout(time_limit, handler.answer(person, search, shards, request.looking)).await;
     // The search timed out, so its caller is no longer waiting.
     let Ok(found) = found else { return };
     let answer = Some(found.map_or_else(Answer::Refused, Answer::Found));

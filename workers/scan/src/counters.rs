@@ -8,6 +8,7 @@ use std::time::Duration;
 use hansard_domain::{FileState, ShardId};
 use hansard_runtime::{Clock, Metrics};
 use prometheus_client::metrics::counter::Counter;
+use prometheus_client::metrics::family::Family;
 use prometheus_client::metrics::gauge::Gauge;
 
 const UPDATE_INTERVAL: Duration = Duration::from_secs(5);
@@ -22,6 +23,7 @@ pub struct Counters {
     oldest: Gauge,
     unavailable: Gauge,
     signatures_age: Gauge,
+    covered: Family<[(&'static str, String); 1], Gauge>,
     clean: Counter,
     infected: Counter,
     unscannable: Counter,
@@ -52,6 +54,7 @@ impl Counters {
             for (name, help, gauge) in gauges {
                 registry.register(name, help, gauge.clone());
             }
+            registry.register("scan_shard_covered", "Whether this worker scans a shard's files", self.covered.clone());
             let counters = [
                 ("scan_clean", "Files found clean", &self.clean),
                 ("scan_infected", "Files found infected", &self.infected),
@@ -61,6 +64,12 @@ impl Counters {
                 registry.register(name, help, counter.clone());
             }
         });
+    }
+
+    /// Records whether this worker scans a shard. Each worker reports all shards, so that an alert can find those that
+    /// no worker scans.
+    pub(crate) fn set_covered(&self, shard: ShardId, is_covered: bool) {
+        self.covered.get_or_create(&[("shard", shard.to_string())]).set(is_covered.into());
     }
 
     pub(crate) fn add_waiting(&self, message: Waiting) {

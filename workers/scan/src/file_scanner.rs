@@ -7,10 +7,11 @@ use std::time::Duration;
 use bytes::Bytes;
 use futures_util::{Stream, StreamExt};
 use hansard_antivirus::{Content, ScanError, Verdict};
+use hansard_domain::part::Part;
 use hansard_domain::read::RecordEntry;
 use hansard_domain::{File, FileState, RoomId, ShardId, Verdict as Said};
-use hansard_files::{Files, FilesError, Ticket};
-use hansard_record::{Record, RecordError};
+use hansard_files::{FilesError, Stores, Ticket};
+use hansard_record::{Record, RecordError, ShardInfo};
 use tokio::sync::{Semaphore, SemaphorePermit};
 use tokio::time::sleep;
 
@@ -61,15 +62,29 @@ pub(crate) struct FileScanner {
     pub(crate) record: Record,
     pub(crate) health: ScannerHealth,
     pub(crate) counters: Counters,
-    files: Files,
+    stores: Stores,
     slots: Semaphore,
     large: Semaphore,
 }
 
 impl FileScanner {
-    pub(crate) fn new(name: String, record: Record, files: Files, health: ScannerHealth, counters: Counters) -> Self {
+    pub(crate) fn new(name: String, record: Record, stores: Stores, health: ScannerHealth, counters: Counters) -> Self {
         let (slots, large) = (Semaphore::new(MAX_CONCURRENT_SCANS as usize), Semaphore::new(MAX_LARGE_SCANS));
-        Self { name, record, health, counters, files, slots, large }
+        Self { name, record, health, counters, stores, slots, large }
+    }
+
+    /// Whether the worker scans a shard's files: it takes the shard, and has the store that holds them.
+    pub(crate) fn covers(&self, shard: &ShardInfo, part: Part) -> bool {
+        shard.is_in(part) && self.stores.of(&shard.confined).is_ok()
+    }
+
+    /// Logs why the worker skips a shard of its part, if it does.
+    pub(crate) fn warn_if_skipped(&self, shard: &ShardInfo, part: Part) {
+        if shard.is_in(part)
+            && let Err(error) = self.stores.of(&shard.confined)
+        {
+            tracing::warn!(shard = %shard.id, %error, "not scanning the files of a confined shard");
+        }
     }
 
     /// Scans a file, and returns once its verdict is recorded or its message is erased.
@@ -82,7 +97,7 @@ impl FileScanner {
             let signature_state = self.health.wait_until_usable().await;
             let scanned = {
                 let _permits = self.acquire_slots(sent.file.bytes, failures >= EXCLUSIVE_AFTER_FAILURES).await;
-                self.scan(&sent.file).await
+                self.scan(sent).await
             };
             let why = match scanned {
                 Ok(Verdict::Clean) => break (signature_state, FileState::Clean, String::new()),
@@ -144,10 +159,12 @@ impl FileScanner {
         [large, self.slots.acquire_many(if exclusive { MAX_CONCURRENT_SCANS } else { 1 }).await.ok()]
     }
 
-    async fn scan(&self, file: &File) -> Result<Verdict, ScanError> {
+    async fn scan(&self, SentFile { shard, file, .. }: &SentFile) -> Result<Verdict, ScanError> {
+        let store = self.stores.of(&self.record.confinement(*shard));
+        let store = store.map_err(|error| ScanError::Content(io::Error::other(error)))?;
         let ticket = Ticket { id: *file.id.as_bytes(), key: file.key.0 };
-        let info = self.files.info(&ticket).await.map_err(|error| ScanError::Content(io::Error::other(error)))?;
-        let open = || FileContent(Box::pin(self.files.reader(&ticket, &info).read(0..file.bytes)));
+        let info = store.info(&ticket).await.map_err(|error| ScanError::Content(io::Error::other(error)))?;
+        let open = || FileContent(Box::pin(store.reader(&ticket, &info).read(0..file.bytes)));
         self.health.scanner.scan(file.bytes, open).await
     }
 }

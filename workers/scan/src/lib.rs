@@ -21,7 +21,8 @@ use std::convert::Infallible;
 use std::sync::Arc;
 
 use hansard_antivirus::Scanner;
-use hansard_files::Files;
+use hansard_domain::part::Part;
+use hansard_files::Stores;
 use hansard_record::{Record, RecordError};
 use hansard_runtime::Clock;
 
@@ -32,6 +33,7 @@ use scanner_health::ScannerHealth;
 #[derive(Clone)]
 pub struct Scan {
     file_scanner: Arc<FileScanner>,
+    part: Part,
     clock: Arc<dyn Clock>,
 }
 
@@ -40,13 +42,24 @@ impl Scan {
     pub fn new(
         name: String,
         record: Record,
-        files: Files,
+        stores: Stores,
         scanner: Scanner,
         clock: Arc<dyn Clock>,
         counters: Counters,
     ) -> Self {
         let health = ScannerHealth::new(scanner, clock.clone(), counters.clone());
-        Self { file_scanner: Arc::new(FileScanner::new(name, record, files, health, counters)), clock }
+        Self {
+            file_scanner: Arc::new(FileScanner::new(name, record, stores, health, counters)),
+            part: Part::ONLY,
+            clock,
+        }
+    }
+
+    /// Limits the worker to the shards of `part`. All parts store their cursors under the same name, so that when the
+    /// number of parts changes, a shard's next worker resumes at the first unscanned message.
+    #[must_use]
+    pub fn with_part(self, part: Part) -> Self {
+        Self { part, ..self }
     }
 
     /// Scans files until an error occurs. The future can be dropped at any time.
@@ -56,8 +69,8 @@ impl Scan {
     pub async fn run(&self) -> Result<Infallible, RecordError> {
         tokio::select! {
             never = self.file_scanner.health.monitor() => match never {},
-            failed = new_messages::follow(&self.file_scanner) => failed,
-            failed = rescan::rounds(&self.file_scanner, &*self.clock) => failed,
+            failed = new_messages::follow(&self.file_scanner, self.part) => failed,
+            failed = rescan::rounds(&self.file_scanner, self.part, &*self.clock) => failed,
             never = self.file_scanner.counters.update_gauges(&*self.clock) => match never {},
         }
     }

@@ -6,13 +6,12 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use hansard_domain::ShardId;
-use hansard_record::RecordError;
+use hansard_domain::part::Part;
+use hansard_record::{RecordError, SHARD_POLL_INTERVAL};
 use tokio::task::JoinSet;
 use tokio::time::{MissedTickBehavior, interval, sleep};
 
 use crate::file_scanner::{FileScanner, SentFile, files_of};
-
-const SHARD_POLL_INTERVAL: Duration = Duration::from_secs(30);
 
 /// The minimum interval between cursor updates, each of which is a command in the shard.
 const SAVE_INTERVAL: Duration = Duration::from_secs(2);
@@ -20,14 +19,19 @@ const SAVE_INTERVAL: Duration = Duration::from_secs(2);
 /// The maximum number of a shard's messages with scans in progress. At this limit, reading its audit log pauses.
 const MAX_PENDING_MESSAGES: usize = 1_000;
 
-/// Follows all room shards.
-pub(crate) async fn follow(file_scanner: &Arc<FileScanner>) -> Result<Infallible, RecordError> {
-    let (mut known, mut shards) = (HashSet::from([ShardId::META]), JoinSet::new());
+/// Follows the room shards of `part`, including those that are added later.
+pub(crate) async fn follow(file_scanner: &Arc<FileScanner>, part: Part) -> Result<Infallible, RecordError> {
+    let (mut known, mut shards) = (HashSet::new(), JoinSet::new());
     loop {
-        match file_scanner.record.shards().await {
+        match file_scanner.record.room_shard_list().await {
             Ok(found) => {
-                for shard in found.into_iter().filter(|shard| known.insert(*shard)) {
-                    shards.spawn(follow_shard(file_scanner.clone(), shard));
+                for shard in found.into_iter().filter(|shard| known.insert(shard.id)) {
+                    let is_covered = file_scanner.covers(&shard, part);
+                    file_scanner.counters.set_covered(shard.id, is_covered);
+                    file_scanner.warn_if_skipped(&shard, part);
+                    if is_covered {
+                        shards.spawn(follow_shard(file_scanner.clone(), shard.id));
+                    }
                 }
             }
             Err(error @ RecordError::Unreachable { .. }) => tracing::warn!(%error, "cluster is unreachable; retrying"),

@@ -5,7 +5,8 @@ use std::convert::Infallible;
 use std::time::Duration;
 
 use hansard_domain::ShardId;
-use hansard_record::{Record, RecordError};
+use hansard_domain::part::Part;
+use hansard_record::{Record, RecordError, ShardInfo};
 use hansard_runtime::Clock;
 use tokio::time::sleep;
 
@@ -18,11 +19,15 @@ const WEEK_US: i64 = 7 * 24 * 3_600 * 1_000_000;
 const RETRY_DELAY: Duration = Duration::from_secs(10);
 
 /// Runs one rescan for each new signature version. It scans one file at a time, to leave capacity for new files.
-pub(crate) async fn rounds(file_scanner: &FileScanner, clock: &dyn Clock) -> Result<Infallible, RecordError> {
+pub(crate) async fn rounds(
+    file_scanner: &FileScanner,
+    part: Part,
+    clock: &dyn Clock,
+) -> Result<Infallible, RecordError> {
     let mut done: Option<String> = None;
     loop {
         let state = file_scanner.health.wait_for_other_version(done.as_deref()).await;
-        match round(file_scanner, clock.now_us() - WEEK_US).await {
+        match round(file_scanner, part, clock.now_us() - WEEK_US).await {
             Ok(()) => done = Some(state.signatures.version),
             Err(error @ RecordError::Unreachable { .. }) => {
                 tracing::warn!(%error, "rescan failed; retrying");
@@ -33,8 +38,10 @@ pub(crate) async fn rounds(file_scanner: &FileScanner, clock: &dyn Clock) -> Res
     }
 }
 
-async fn round(file_scanner: &FileScanner, since_us: i64) -> Result<(), RecordError> {
-    for shard in file_scanner.record.shards().await?.into_iter().filter(|shard| *shard != ShardId::META) {
+async fn round(file_scanner: &FileScanner, part: Part, since_us: i64) -> Result<(), RecordError> {
+    let mut shards = file_scanner.record.room_shard_list().await?;
+    shards.retain(|shard| file_scanner.covers(shard, part));
+    for ShardInfo { id: shard, .. } in shards {
         let end = file_scanner.record.size(shard).await?;
         let mut next = first_since(&file_scanner.record, shard, end, since_us).await?;
         let mut follow = file_scanner.record.follow(shard, next);

@@ -69,7 +69,8 @@ pub struct SortKey {
 }
 
 impl SortKey {
-    /// Encodes the key for use in a page token.
+    /// Encodes the key for use in a page token. Nodes merge the results of several workers by comparing these bytes,
+    /// which sort like the keys because times are not negative.
     pub fn encode(&self) -> Vec<u8> {
         let Self { score, time_us, room, text } = self;
         [&score.to_be_bytes()[..], &time_us.to_be_bytes(), &room.to_be_bytes(), &text.to_be_bytes()].concat()

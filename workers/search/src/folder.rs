@@ -46,7 +46,13 @@ fn read_payload(payload: &str, cluster: &str) -> Result<NextIndexes, String> {
 
 /// Opens the index, or creates an empty one if it is missing or unusable. Also returns its progress, and the lock file,
 /// which must be kept open while the index is used.
-pub(crate) fn open(folder: &Path, cluster: &str) -> Result<(tantivy::Index, NextIndexes, File), SearchError> {
+///
+/// An index with a shard that is no longer `followed` is unusable, because that shard's erasures would never reach it.
+pub(crate) fn open(
+    folder: &Path,
+    cluster: &str,
+    followed: impl Fn(ShardId) -> bool,
+) -> Result<(tantivy::Index, NextIndexes, File), SearchError> {
     let failed = |source| SearchError::Folder { folder: folder.to_owned(), source };
     fs::create_dir_all(folder).map_err(failed)?;
     let lock = File::create(folder.join(LOCK)).map_err(failed)?;
@@ -60,6 +66,10 @@ pub(crate) fn open(folder: &Path, cluster: &str) -> Result<(tantivy::Index, Next
         // Tantivy panics on some damaged files.
         let found = catch_unwind(|| open_verified(&path, cluster))
             .unwrap_or_else(|_| Err("an index file is damaged".to_owned()));
+        let found = found.and_then(|(index, next)| match next.keys().find(|shard| !followed(**shard)) {
+            Some(shard) => Err(format!("the index contains shard {shard}, which is not in this worker's part")),
+            None => Ok((index, next)),
+        });
         match found {
             Ok((index, next)) => return Ok((index, next, lock)),
             Err(why) => {
@@ -111,10 +121,10 @@ mod tests {
         }
         assert!(read_payload(&format!("{VERSION} c1"), "c1").is_err(), "an index of only messages is rebuilt");
         let folder = tempfile::tempdir().unwrap();
-        let held = open(folder.path(), "c1").unwrap();
-        assert!(matches!(open(folder.path(), "c1"), Err(SearchError::Locked(_))));
+        let held = open(folder.path(), "c1", |_| true).unwrap();
+        assert!(matches!(open(folder.path(), "c1", |_| true), Err(SearchError::Locked(_))));
         drop(held);
         fs::write(folder.path().join(INDEX).join("meta.json"), "{").unwrap();
-        assert!(open(folder.path(), "c1").unwrap().1.is_empty());
+        assert!(open(folder.path(), "c1", |_| true).unwrap().1.is_empty());
     }
 }

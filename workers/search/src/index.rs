@@ -1,5 +1,5 @@
-//! The index of all shards' audit logs. It has one writer, so that its memory is bounded, and each commit stores how
-//! far each audit log is indexed.
+//! The index of a worker's shards. It has one writer, so that its memory is bounded, and each commit stores how far
+//! each audit log is indexed.
 
 use std::collections::{BTreeMap, HashMap};
 use std::fs::File;
@@ -49,7 +49,7 @@ const PURGE_DELAY: Duration = Duration::from_secs(12 * 3_600);
 /// The time without new entries after which a feed sends a heartbeat.
 const HEARTBEAT_US: i64 = 1_000_000;
 
-/// The full-text index of all shards' audit logs.
+/// The full-text index of the audit logs of a worker's shards.
 pub struct Index {
     pub(crate) reader: IndexReader,
     pub(crate) fields: Fields,
@@ -92,7 +92,16 @@ impl Index {
     /// # Errors
     /// Fails if another process uses the folder, or if the folder is not writable.
     pub fn open(folder: &Path, cluster: &str) -> Result<Self, SearchError> {
-        let (index, next, lock) = folder::open(folder, cluster)?;
+        Self::open_for(folder, cluster, |_| true)
+    }
+
+    /// Like [`Index::open`], but also creates a new index if the existing one has a shard that is not `followed`.
+    pub(crate) fn open_for(
+        folder: &Path,
+        cluster: &str,
+        followed: impl Fn(ShardId) -> bool,
+    ) -> Result<Self, SearchError> {
+        let (index, next, lock) = folder::open(folder, cluster, followed)?;
         let options = IndexWriterOptions::builder()
             .num_worker_threads(1)
             .num_merge_threads(1)
@@ -130,8 +139,18 @@ impl Index {
 
     /// Returns the index of the next entry to add from a shard, and starts tracking the shard's progress.
     pub fn next(&self, shard: ShardId) -> u64 {
-        self.progress().added_us.entry(shard).or_insert(0);
+        self.track(shard);
         self.lock().next.get(&shard).copied().unwrap_or(0)
+    }
+
+    /// Counts a shard as part of the index. [`Index::searched_us`] is unknown until the shard's feed responds.
+    pub(crate) fn track(&self, shard: ShardId) {
+        self.progress().added_us.entry(shard).or_insert(0);
+    }
+
+    /// Returns the room shards in the index.
+    pub(crate) fn room_shards(&self) -> Vec<ShardId> {
+        self.progress().added_us.keys().copied().filter(|shard| *shard != ShardId::META).collect()
     }
 
     /// Adds the next entries of a shard, and deletes the texts that those entries erase. The changes become searchable

@@ -7,8 +7,9 @@ use std::time::Duration;
 
 use futures_util::FutureExt;
 use hansard_domain::ShardId;
+use hansard_domain::part::Part;
 use hansard_domain::read::RecordEntry;
-use hansard_record::{Record, RecordError, Until, Worker, answer_searches};
+use hansard_record::{Record, RecordError, ShardInfo, Until, Worker, answer_searches};
 use hansard_runtime::Clock;
 use tokio::task::block_in_place;
 use tokio::time::interval;
@@ -23,6 +24,7 @@ const PURGE_CHECK_INTERVAL: Duration = Duration::from_secs(60);
 
 struct Indexer {
     name: String,
+    part: Part,
     index: Arc<Index>,
     clock: Arc<dyn Clock>,
 }
@@ -30,6 +32,10 @@ struct Indexer {
 impl Worker for Indexer {
     fn name(&self) -> &str {
         &self.name
+    }
+
+    fn follows(&self, shard: &ShardInfo) -> bool {
+        shard.is_in(self.part)
     }
 
     async fn start_index(&self, shard: ShardId) -> Result<Option<u64>, RecordError> {
@@ -45,27 +51,42 @@ impl Worker for Indexer {
     }
 }
 
-/// Maintains an index of the audit log in `folder`, and answers searches as the worker `name`, until the future is
-/// dropped.
+/// Maintains an index of the shards of `part` in `folder`, and answers searches as that part of the worker `name`,
+/// until the future is dropped.
 ///
 /// # Errors
 /// Fails on the first unrecoverable error. Committed progress is kept, and the next run resumes from it.
-pub async fn run(record: Record, name: &str, folder: &Path, clock: Arc<dyn Clock>) -> Result<(), SearchError> {
+pub async fn run(
+    record: Record,
+    name: &str,
+    part: Part,
+    folder: &Path,
+    clock: Arc<dyn Clock>,
+) -> Result<(), SearchError> {
     // Tantivy panics on files that were damaged after they were opened.
-    let run = AssertUnwindSafe(follow(record, name, folder, clock)).catch_unwind();
+    let run = AssertUnwindSafe(follow(record, name, part, folder, clock)).catch_unwind();
     run.await.unwrap_or(Err(SearchError::Damaged))
 }
 
-async fn follow(record: Record, name: &str, folder: &Path, clock: Arc<dyn Clock>) -> Result<(), SearchError> {
+async fn follow(
+    record: Record,
+    name: &str,
+    part: Part,
+    folder: &Path,
+    clock: Arc<dyn Clock>,
+) -> Result<(), SearchError> {
     let mut cluster = record.cluster().await?;
     // After a forced failover, the index may be ahead of the audit log. Adding the failover terms to the cluster id
     // forces a rebuild.
     for term in record.failovers().await?.values() {
         cluster = format!("{cluster}+{term}");
     }
-    let index = Arc::new(block_in_place(|| Index::open(folder, &cluster))?);
-    let indexer = Indexer { name: name.to_owned(), index: index.clone(), clock: clock.clone() };
-    let service = Arc::new(SearchService::new(record.clone(), index.clone()));
+    let (shards, full_name) = (record.shards_in(part).await?, part.worker_name(name));
+    let followed = |shard| shard == ShardId::META || shards.contains(&shard);
+    let index = Arc::new(block_in_place(|| Index::open_for(folder, &cluster, followed))?);
+    shards.iter().for_each(|shard| index.track(*shard));
+    let indexer = Indexer { name: full_name.clone(), part, index: index.clone(), clock: clock.clone() };
+    let service = Arc::new(SearchService::new(record.clone(), part, index.clone()));
     let committing = async {
         let (mut commit_timer, mut purge_timer) = (interval(COMMIT_CHECK_INTERVAL), interval(PURGE_CHECK_INTERVAL));
         loop {
@@ -77,7 +98,8 @@ async fn follow(record: Record, name: &str, folder: &Path, clock: Arc<dyn Clock>
     };
     tokio::select! {
         worked = hansard_record::run(&record, Arc::new(indexer), Until::Stopped) => worked.map(drop)?,
-        answered = answer_searches(&record, name, service.clone()) => answered?,
+        answered = answer_searches(&record, &full_name, service.clone()) => answered?,
+        never = record.forget_former_parts(name, part) => match never {},
         () = service.index_failed.notified() => return Err(SearchError::Damaged),
         failed = committing => return failed,
     }

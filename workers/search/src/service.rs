@@ -6,6 +6,7 @@ use std::time::Duration;
 
 use futures_util::future::try_join_all;
 use hansard_domain::limits::{MAX_SEARCH_PAGE, MAX_SEARCH_PAGE_BYTES};
+use hansard_domain::part::Part;
 use hansard_domain::{Content, PersonId, RoomId, ShardId};
 use hansard_proto::cluster::v1 as wire;
 use hansard_proto::convert::{bytes, id_of_bytes};
@@ -66,6 +67,7 @@ impl Unreachable {
 
 pub(crate) struct SearchService {
     pub(crate) record: Record,
+    part: Part,
     pub(crate) index: Arc<Index>,
     permits: Arc<Semaphore>,
     /// Notified when a query fails. The index must then be reopened, which checks it for damage.
@@ -73,8 +75,24 @@ pub(crate) struct SearchService {
 }
 
 impl SearchService {
-    pub(crate) fn new(record: Record, index: Arc<Index>) -> Self {
-        Self { record, index, permits: Arc::new(Semaphore::new(MAX_CONCURRENT_QUERIES)), index_failed: Notify::new() }
+    pub(crate) fn new(record: Record, part: Part, index: Arc<Index>) -> Self {
+        Self {
+            record,
+            part,
+            index,
+            permits: Arc::new(Semaphore::new(MAX_CONCURRENT_QUERIES)),
+            index_failed: Notify::new(),
+        }
+    }
+
+    /// Returns the shards to search for a node that names none. Such a node is too old to merge results, and would
+    /// present those of one part as complete.
+    async fn all_shards(&self) -> Result<Vec<ShardId>, Status> {
+        if self.part != Part::ONLY {
+            let why = "search is unavailable because the index is split into parts; upgrade all nodes";
+            return Err(status::retryable(Code::Unavailable, reason::SEARCH_UNAVAILABLE, why, status::DEFAULT_RETRY));
+        }
+        self.record.room_shards().await.map_err(failed)
     }
 
     async fn find(&self, query: &Arc<SearchQuery>, audience: &Audience, limit: usize) -> Result<Vec<Hit>, Status> {
@@ -121,10 +139,15 @@ impl SearchHandler for SearchService {
         self.index.searched_us()
     }
 
+    fn shards(&self) -> Vec<ShardId> {
+        self.index.room_shards()
+    }
+
     async fn answer(
         &self,
         person: PersonId,
         search: wire::Search,
+        shards: Vec<ShardId>,
         audit_access: Option<wire::Looking>,
     ) -> Result<wire::Found, Status> {
         let audit_access = audit_access.as_ref();
@@ -135,8 +158,11 @@ impl SearchHandler for SearchService {
         // Read this before querying, so that the query covers at least the entries up to this time.
         let searched_us = self.index.searched_us();
         let mut unreachable = Unreachable { shards: BTreeSet::new(), is_allowed: audit_access.is_none() };
-        let all = self.record.room_shards().await.map_err(failed)?.into_iter();
-        let reads = all.map(|shard| (shard, self.record.visible_rooms(shard, person, &rooms, audit_access))).collect();
+        let shards = if shards.is_empty() { self.all_shards().await? } else { shards };
+        let reads = shards
+            .into_iter()
+            .map(|shard| (shard, self.record.visible_rooms(shard, person, &rooms, audit_access)))
+            .collect();
         let visible_rooms = unreachable.gather(reads).await?;
         let shards: HashMap<RoomId, ShardId> =
             visible_rooms.iter().map(|visible| (visible.room, visible.shard)).collect();
@@ -160,7 +186,7 @@ impl SearchHandler for SearchService {
                     break 'rounds;
                 }
                 (weight, last) = (weight + entry.content.len(), Some(hit.key));
-                messages.push(block_in_place(|| message(hit.room, entry, *state, &query)));
+                messages.push(block_in_place(|| message(hit, entry, *state, &query)));
             }
             if found.len() < limit {
                 query.after = None;
@@ -178,11 +204,17 @@ fn seq_to_read(found: &Hit, audit_access: Option<&wire::Looking>) -> u64 {
     if audit_access.is_some() && found.edit > 0 { found.edit } else { found.seq }
 }
 
-fn message(room: RoomId, entry: &wire::Entry, state: u32, query: &SearchQuery) -> wire::FoundMessage {
+fn message(hit: &Hit, entry: &wire::Entry, state: u32, query: &SearchQuery) -> wire::FoundMessage {
     let content = Content::decode(&entry.content).unwrap_or_default();
     let text = content.typed().filter(|text| !text.is_empty()).collect::<Vec<_>>().join(" · ");
     let excerpt = excerpt(&text, &match_ranges(&text, &query.phrases));
-    wire::FoundMessage { room: bytes(room), entry: Some(entry.clone()), excerpt, state }
+    wire::FoundMessage {
+        room: bytes(hit.room),
+        entry: Some(entry.clone()),
+        excerpt,
+        key: hit.key.encode().into(),
+        state,
+    }
 }
 
 /// Logs the error and returns a retryable status, since another search worker may succeed.

@@ -165,7 +165,7 @@ async fn count(record: &Record, month: Month, read: &std::cell::Cell<u64>) -> Re
     let directory = directory::read_until(record, month.until_us).await?;
     let mut tally = MonthTally { month, directory: &directory, dm_members: HashMap::new(), messages: HashMap::new() };
     for shard in record.shards().await?.into_iter().filter(|shard| *shard != ShardId::META) {
-        let (size, mut follow, mut next) = (record.size(shard).await?, record.follow(shard, 0), 0);
+        let (size, mut follow, mut next) = (record.size(shard).await?, record.without_content().follow(shard, 0), 0);
         while next < size {
             for entry in follow.next().await? {
                 next = if entry.header.time_us < month.until_us { entry.header.index + 1 } else { size };

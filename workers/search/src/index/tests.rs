@@ -72,6 +72,23 @@ fn only_auditors_find_scheduled_text_until_erased() {
     }
 }
 
+// Promise search-is-safe.
+#[test]
+fn index_is_kept_when_its_part_grows_and_deleted_when_it_loses_a_shard() {
+    let (folder, mut record) = (tempfile::tempdir().unwrap(), Record::default());
+    record.post(OPS, ANN, "merger");
+    let index = Index::open_for(folder.path(), "c", |shard| shard == SHARD).unwrap();
+    index.add(SHARD, &record.entries).unwrap();
+    index.commit().unwrap();
+    drop(index);
+    for (is_followed, shards, hits) in [(true, vec![SHARD], 1), (false, vec![], 0), (true, vec![], 0)] {
+        let index = Index::open_for(folder.path(), "c", |shard| shard != SHARD || is_followed).unwrap();
+        assert_eq!(index.room_shards(), shards);
+        assert_eq!(find(&index, &all_rooms(), &search(&["merger"])).len(), hits);
+        assert_eq!(index.next(SHARD), hits as u64, "a shard that returns is read from its first entry");
+    }
+}
+
 #[test]
 fn edited_message_still_matches_has_file() {
     let mut record = Record::default();
