@@ -43,6 +43,8 @@ MONITORING = ["pod-monitor.yaml", "rules.yaml", "dashboards/hansard.json", "dash
 # Values that are passed to Kubernetes unchanged, so the schema accepts any object.
 FREE_FORM = {"resources", "nodeSelector", "affinity", "annotations"}
 SETTINGS = {"nodes": "node", "routers": "router", "digest": "digest", "push": "push"}
+# The same limit as in domain/src/base/part.rs.
+MAX_PARTS = 64
 
 Json = dict[str, typing.Any]
 
@@ -75,7 +77,8 @@ def settings_schema(program: str) -> Json:
         common = re.findall(r"^ {8}( {8}\w+: [^\"\n]+, \".*\n)", macros, re.MULTILINE)
         table = table.replace("    log_target = ", "".join(common))
     keys = re.findall(r'^        (\w+): ([^"]+), "', table, re.MULTILINE)
-    names = [name for name, kind in keys if kind != "Rates"]
+    # The value `parts` sets each pod's part.
+    names = [name for name, kind in keys if kind not in ("Rates", "PartSetting")]
     names += [f"{name}_file" for name, kind in keys if kind == "Hidden"] + ["config"]
     text = {"type": ["string", "number", "boolean", "array"]}
     return {"type": "object", "additionalProperties": False, "properties": {f"HANSARD_{name.upper()}": text for name in names}}
@@ -87,6 +90,8 @@ def schema(values: Json, parent: str = "") -> Json:
     for key, value in values.items():
         if key == "settings":
             properties[key] = settings_schema(SETTINGS[parent])
+        elif key == "parts":
+            properties[key] = {"type": "integer", "minimum": 1, "maximum": MAX_PARTS}
         elif key in FREE_FORM:
             properties[key] = {"type": "object"}
         elif isinstance(value, dict):

@@ -10,7 +10,7 @@ import yaml
 SETTINGS_TABLES = pathlib.Path(__file__).parents[2] / "cli/src/settings"
 PORTS = {"node": {"rpc", "health"}, "router": {"grpc", "ws", "health"}, "scan": {"health"}, "digest": {"health"}, "push": {"health"}}
 # Third-party containers, and workers without a gRPC health service.
-WITHOUT_GRPC = {"clamd", "freshclam", "files", "search"}
+WITHOUT_GRPC = {"clamd", "freshclam", "files", "search", "backup"}
 # The DNS servers that pods must reach. Each has a destination (an address, or a namespace and pod labels) and a port.
 DNS_SERVERS = {
     "the cluster's DNS": (("kube-system", {"k8s-app": "kube-dns"}), 53),
@@ -59,6 +59,27 @@ def of_kind(documents, kind):
     return {document["metadata"]["name"]: document for document in documents if document["kind"] == kind}
 
 
+def node_sets(documents):
+    """Returns the StatefulSets of nodes by name. The others are workers that run in parts."""
+    sets = of_kind(documents, "StatefulSet").items()
+    return {name: owner for name, owner in sets if owner["metadata"]["labels"]["app.kubernetes.io/component"] == "node"}
+
+
+def check_parts(documents):
+    """Checks that each pod of a worker's StatefulSet runs a different part, and that no part is left out."""
+    for name, owner in of_kind(documents, "StatefulSet").items():
+        if name in node_sets(documents):
+            continue
+        container = owner["spec"]["template"]["spec"]["containers"][0]
+        sources = {variable["name"]: variable.get("valueFrom", {}).get("fieldRef", {}).get("fieldPath") for variable in container["env"]}
+        if f"--part=$(ORDINAL)/{owner['spec']['replicas']}" not in container["args"]:
+            yield f"StatefulSet {name}: needs the argument --part=$(ORDINAL)/N, where N is its number of replicas"
+        if sources.get("ORDINAL") != "metadata.labels['apps.kubernetes.io/pod-index']":
+            yield f"StatefulSet {name}: ORDINAL must be the pod's index"
+        if owner["spec"].get("volumeClaimTemplates") and set(owner["spec"].get("persistentVolumeClaimRetentionPolicy", {}).values()) != {"Delete"}:
+            yield f"StatefulSet {name}: must delete the volumes of removed parts, because erasures no longer reach them"
+
+
 def check_images(documents):
     """Checks that every image has a tag. An untagged image would be whichever was pushed last."""
     for document in documents:
@@ -100,7 +121,7 @@ def check_container(name, container, configs):
     if container["name"] == "files":
         for source in container.get("envFrom", []):
             imported = configs.get(source["configMapRef"]["name"], {}).get("data", {})
-            for variable in sorted(set(imported) - settings("worker") - {"HANSARD_FILES"}):
+            for variable in sorted(set(imported) - settings("worker") - {"HANSARD_FILES", "HANSARD_SITE_FILES"}):
                 yield f"{name}: hansard worker files has no setting {variable}"
     if container["name"] in WITHOUT_GRPC:
         return
@@ -139,8 +160,8 @@ def check_settings(name, container, config):
 
 
 def node_addresses(documents):
-    """Yields the advertised address of every StatefulSet pod."""
-    for name, owner in of_kind(documents, "StatefulSet").items():
+    """Yields the advertised address of every node."""
+    for name, owner in node_sets(documents).items():
         env = owner["spec"]["template"]["spec"]["containers"][0]["env"]
         advertised = next((variable["value"] for variable in env if variable["name"] == "HANSARD_ADVERTISE"), "")
         for ordinal in range(owner["spec"]["replicas"]):
@@ -367,8 +388,9 @@ def check(documents):
     yield from check_node_addresses(documents)
     yield from check_office(documents)
     yield from check_restore(documents)
-    rolling = [s for s in of_kind(documents, "StatefulSet").values() if s["spec"]["updateStrategy"]["type"] != "OnDelete"]
-    if len(of_kind(documents, "StatefulSet")) > 1 and rolling:
+    yield from check_parts(documents)
+    rolling = [s for s in node_sets(documents).values() if s["spec"]["updateStrategy"]["type"] != "OnDelete"]
+    if len(node_sets(documents)) > 1 and rolling:
         yield "several StatefulSets must use OnDelete, or they would all update at once"
     policies = of_kind(documents, "NetworkPolicy")
     if policies.get("default-deny", {}).get("spec", {}).get("podSelector") != {}:

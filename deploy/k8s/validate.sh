@@ -76,8 +76,9 @@ chart() { # VALUES
     "$helm" template hansard "$here/../helm/hansard" --namespace hansard --set "$1"
 }
 own=routers.settings.HANSARD
+workers=backup.store=s3://chat,antivirus.files=s3://files,search.enabled=true,digest.settings.HANSARD_SMTP_URL=smtp://mail,push.settings.HANSARD_CONTACT=mailto:it@example.com
 for values in "" \
-    "backup.store=s3://chat,antivirus.files=s3://files,search.enabled=true,digest.settings.HANSARD_SMTP_URL=smtp://mail,push.settings.HANSARD_CONTACT=mailto:it@example.com" \
+    "$workers" \
     "monitoring=true,nodes.storageClass=fast-ssd,priorityClasses=false,nodes.settings.HANSARD_SITE=boston,nodes.settings.HANSARD_TLS_CA=/etc/hansard/tls/all.crt,${own}_TLS_CA=/etc/hansard/tls/all.crt" \
     "gateway.host=chat.example.com,gateway.className=any,${own}_OIDC_CLIENT_ID=chat,${own}_ISSUER=https://id.example.com" \
     "ingress.host=chat.example.com,ingress.className=any,${own}_LDAP_URLS=ldaps://dc.example.com" \
@@ -86,6 +87,10 @@ for values in "" \
     chart "$values" >"$scratch/helm-$count.yaml" || fail "the Helm chart can't be built with $values"
     count=$((count + 1))
 done
+parts=backup.parts=2,antivirus.parts=3,search.parts=4,digest.parts=5,push.parts=6
+chart "$workers,$parts,workers.site=paris,antivirus.siteFiles[0]=paris=s3://paris" >"$scratch/helm-parts.yaml" || fail "the Helm chart can't be built with $parts"
+[ "$(grep -c -e '--part=' "$scratch/helm-parts.yaml")" = 5 ] || fail "the Helm chart does not split all five workers"
+count=$((count + 1))
 # With file attachments enabled, Helm and kustomize must install the same objects.
 "$kubectl" kustomize "$here/base" >"$scratch/base" || fail "the base can't be built"
 for scanner in files:none antivirus:clamd icap:icap://scanner.example.com:1344/avscan; do
@@ -94,7 +99,7 @@ for scanner in files:none antivirus:clamd icap:icap://scanner.example.com:1344/a
         fail "the Helm chart does not install what components/${scanner%%:*} does"
     count=$((count + 1))
 done
-for refused in antivirus.scanner=mcafee routers.replcas=3 "${own}_ISUER=a" "${own}_WS_LISTEN=a:1" "${own}_LDAP_PASSWORD=a" nodes.settings.HANSARD_DATA=/a gateway.host=a; do
+for refused in antivirus.scanner=mcafee routers.replcas=3 search.parts=0 push.settings.HANSARD_PART=0/2 "${own}_ISUER=a" "${own}_WS_LISTEN=a:1" "${own}_LDAP_PASSWORD=a" nodes.settings.HANSARD_DATA=/a gateway.host=a; do
     if chart "$refused" >"$scratch/refused" 2>&1 || ! grep -q "$(echo "${refused%%=*}" | sed 's/.*\.//;s/host/className/')" "$scratch/refused"; then
         fail "the Helm chart must reject $refused with an error that names the value"
     fi
@@ -139,6 +144,8 @@ refuses component-tls-at-ingress 's,kubernetes.io/ws,https,'
 refuses component-monitoring 's/port: health$/port: metrics/'
 refuses component-cert-manager 's/rotationPolicy: Never/rotationPolicy: Always/'
 refuses component-backup 's/image: hansard:.*/image: hansard/'
+refuses helm-parts 's/replicas: 4/replicas: 3/'
+refuses helm-parts 's/whenScaled: Delete/whenScaled: Retain/'
 refuses component-files 's/HANSARD_FILES: /HANSARD_SCANNER: /'
 refuses restore-on 's/value: hansard-node-0/value: hansard-node-3/'
 refuses restore-on 's/except: .169.254.169.254/except: [169.254.169.253/'

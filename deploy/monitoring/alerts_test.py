@@ -182,6 +182,9 @@ class Scenario(Watch):
         for name in ("near", "far", "search", "digest", "scan", "clamd"):
             self.process[name].kill()
         self.ignored |= {"WorkerStandsStill", "BackupsStopped", "SearchBehind", "NoBackups"}
+        self.process["search"].start(part="0/2")
+        self.expect("only one of two search parts runs", "WorkerPartMissing")
+        self.process["search"].kill()
 
     def abuse(self) -> None:
         """Causes a message flood, link spam, a failing file store and a misconfigured router."""

@@ -11,9 +11,14 @@ import time
 from collections.abc import Callable
 
 from commands import REPOSITORY, log, run
-from scenarios import maintenance, offices, restore, rollouts, workers, zones
+from scenarios import growth, maintenance, offices, restore, rollouts, workers, zones
 
-API_ONLY = {"restart": rollouts.restart, "upgrade": rollouts.upgrade, "maintenance": maintenance.test}
+API_ONLY = {
+    "restart": rollouts.restart,
+    "upgrade": rollouts.upgrade,
+    "maintenance": maintenance.test,
+    "growth": growth.test,
+}
 # The additional scenarios also control machines, the network or servers outside Kubernetes.
 ALL = API_ONLY | {"zones": zones.test, "workers": workers.test, "restore": restore.test, "offices": offices.test}
 NAMESPACES = ["hansard", *offices.OFFICES]

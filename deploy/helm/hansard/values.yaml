@@ -60,7 +60,10 @@ routers:
   egress: []
 
 # Scheduling and extra egress rules for all workers: backups, files, virus scanning, search and notifications.
+# Each worker's `parts` divides its work among that many pods. See docs/operate/worker-parts.md.
 workers:
+  # The workers' site. Required if their certificate names an office.
+  site: ""
   nodeSelector: {}
   tolerations: []
   affinity: {}
@@ -89,20 +92,28 @@ ingressNamespace: ingress
 backup:
   store: ""
   keep: 30d
+  parts: 1
 
 # File attachments. Set `files` to enable them, for example to s3://BUCKET?region=REGION. Put AWS_ACCESS_KEY_ID and
 # AWS_SECRET_ACCESS_KEY in the Secret hansard-files-keys.
 antivirus:
   files: ""
+  # The stores for the files of confined shards: ["frankfurt=s3://BUCKET?region=REGION"]
+  siteFiles: []
   # The virus scanner that checks each file before users can open it:
   #   clamd                                          install ClamAV with this chart
   #   icap://HOST:1344/SERVICE or clamd://HOST:3310  use your own scanner
   #   none                                           do not scan; files can be opened immediately
   scanner: clamd
+  # With the bundled clamd, each part has its own scanner.
+  parts: 1
 
 # The full-text search index.
 search:
   enabled: false
+  # Changing the number of parts rebuilds the index.
+  parts: 1
+  # The volume of each part.
   storage: 50Gi
   storageClass: null
 
@@ -111,11 +122,13 @@ search:
 # hansard-digest-keys.
 digest:
   settings: {}
+  parts: 1
 
 # Push notifications. To enable them, add settings of `hansard worker push`, at least HANSARD_CONTACT. Put vapid.key,
 # and HANSARD_PROXY if you use a proxy, in the Secret hansard-push-keys.
 push:
   settings: {}
+  parts: 1
 
 # Uses cert-manager instead of make-secrets.sh to issue and renew the node, router and worker certificates.
 certManager: false

@@ -42,7 +42,9 @@
   {{- $_ := set $spec "ingressClassName" (required "ingress.className is required: set it to an IngressClass in your cluster" $values.ingress.className) }}
   {{- $_ := set (first $spec.rules) "host" $host }}{{ $_ := set (first $spec.tls) "hosts" (list $host) }}
 {{- end }}
-{{- toYaml $object }}
+{{- if has $kind (list "Deployment" "CronJob") }}{{ include "hansard.parts" (list $root $object) }}{{ end }}
+{{- /* The parts of the search worker have their own claims. */}}
+{{- if not (and (eq $kind "PersistentVolumeClaim") (gt (int ($values.search.parts | default 1)) 1)) }}{{ toYaml $object }}{{ end }}
 {{- end }}
 
 {{/* Sets a pod's scheduling, image and extras. Arguments: the root context, the values section and the pod spec. */}}
@@ -51,6 +53,11 @@
 {{- range $pod.containers }}{{ if hasPrefix "hansard" .image }}{{ $_ := set . "image" $values.image }}{{ end }}{{ end }}
 {{- with $values.imagePullSecrets }}{{ $_ := set $pod "imagePullSecrets" . }}{{ end }}
 {{- range $key := list "nodeSelector" "tolerations" "affinity" }}{{ with index $section $key }}{{ $_ := set $pod $key . }}{{ end }}{{ end }}
+{{- if and (eq $part "workers") $section.site }}
+  {{- $container := first $pod.containers }}
+  {{- if has "verify" $container.args }}{{ $_ := set $container "args" (append $container.args (printf "--site=%s" $section.site)) }}
+  {{- else }}{{ $_ := set $container "env" (append $container.env (dict "name" "HANSARD_SITE" "value" $section.site)) }}{{ end }}
+{{- end }}
 {{- if ne $part "workers" }}
   {{- $container := first $pod.containers }}{{ $_ := set $container "resources" $section.resources }}
   {{- $settings := fromYaml (include "hansard.settings" .) }}
@@ -94,6 +101,7 @@
 {{- else if eq $name "hansard-router" }}{{ $_ := set $object "data" (fromYaml (include "hansard.settings" (list $root "routers"))) }}
 {{- else if eq $name "hansard-backup" }}{{ $_ := set $object.data "STORE" $values.backup.store }}{{ $_ := set $object.data "KEEP" $values.backup.keep }}
 {{- else if eq $name "hansard-scan" }}{{ $_ := set $object.data "HANSARD_FILES" $values.antivirus.files }}
+  {{- with $values.antivirus.siteFiles }}{{ $_ := set $object.data "HANSARD_SITE_FILES" (join "," .) }}{{ end }}
   {{- if $object.data.HANSARD_SCANNER }}{{ $_ := set $object.data "HANSARD_SCANNER" $values.antivirus.scanner }}{{ end }}
 {{- else if has $name (list "hansard-digest" "hansard-push") }}
   {{- $settings := dict "HANSARD_NODES" $object.data.HANSARD_NODES }}

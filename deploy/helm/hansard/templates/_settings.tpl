@@ -16,6 +16,7 @@
     {{- if ne . (get $settings "HANSARD_FILES" | default .) }}{{ fail "routers.settings.HANSARD_FILES differs from antivirus.files: routers and workers must share a store, so set only antivirus.files" }}{{ end }}
     {{- $_ := set $settings "HANSARD_FILES" . }}
   {{- end }}
+  {{- with $values.antivirus.siteFiles }}{{ $_ := set $settings "HANSARD_SITE_FILES" (join "," .) }}{{ end }}
   {{- with $values.gateway.host | default $values.ingress.host }}
     {{- if not (hasKey $settings "HANSARD_PUBLIC_URL") }}{{ $_ := set $settings "HANSARD_PUBLIC_URL" (printf "https://%s" .) }}{{ end }}
   {{- end }}

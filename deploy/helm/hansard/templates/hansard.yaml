@@ -28,6 +28,16 @@
 {{- end }}
 {{- end }}
 {{- end }}
+{{- if and .Values.backup.store (gt (int (.Values.backup.parts | default 1)) 1) }}
+---
+apiVersion: v1
+kind: ServiceAccount
+metadata:
+  name: hansard-backup
+  namespace: {{ .Release.Namespace }}
+  labels: {app.kubernetes.io/name: hansard, app.kubernetes.io/component: worker}
+automountServiceAccountToken: false
+{{- end }}
 {{- range $part, $component := dict "nodes" "node" "routers" "router" "workers" "worker" }}
 {{- with (index $.Values $part).egress }}
 ---

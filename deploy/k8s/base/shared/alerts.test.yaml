@@ -575,3 +575,30 @@ tests:
         eval_time: 28m
         exp_samples:
           - {labels: '{site="bangalore"}', value: 1}
+
+  - name: a worker part that no process runs is reported, but not one that another process runs
+    interval: 1m
+    input_series:
+      - {series: 'hansard_node_search_uncovered_shards{instance="n0"}', values: '0x5 4x25'}
+      - {series: 'hansard_scan_shard_covered{shard="aa",instance="s0"}', values: '1x30'}
+      - {series: 'hansard_scan_shard_covered{shard="aa",instance="s1"}', values: '0x30'}
+      - {series: 'hansard_scan_shard_covered{shard="bb",instance="s0"}', values: '0x30'}
+      - {series: 'hansard_scan_shard_covered{shard="bb",instance="s1"}', values: '1x5 stale'}
+      - {series: 'hansard_push_part_running{part="0/2",instance="p0"}', values: '1x30'}
+      - {series: 'hansard_push_part_running{part="1/2",instance="p0"}', values: '0x30'}
+      - {series: 'hansard_push_part_running{part="0/2",instance="p1"}', values: '0x5 stale'}
+      - {series: 'hansard_push_part_running{part="1/2",instance="p1"}', values: '1x5 stale'}
+      - {series: 'hansard_digest_part_running{part="0/2",instance="d0"}', values: '1x30'}
+      - {series: 'hansard_digest_part_running{part="1/2",instance="d0"}', values: '0x30'}
+      - {series: 'hansard_digest_part_running{part="1/2",instance="d1"}', values: '1x5 stale'}
+    promql_expr_test:
+      - expr: ALERTS{alertname="HansardWorkerPartMissing"}
+        eval_time: 4m
+        exp_samples: []
+      - expr: count by (kind, part) (ALERTS{alertname="HansardWorkerPartMissing",alertstate="firing"})
+        eval_time: 20m
+        exp_samples:
+          - {labels: '{kind="search"}', value: 1}
+          - {labels: '{kind="scan"}', value: 1}
+          - {labels: '{kind="push",part="1/2"}', value: 1}
+          - {labels: '{kind="digest",part="1/2"}', value: 1}

@@ -73,6 +73,16 @@ spec:
             description: >-
               Acknowledgements and leader changes may be slow. Check the node's CPU and disk, unless it is catching up
               after a restart.
+        - alert: HansardTooFewShards
+          expr: max(hansard_node_surplus_nodes) > 0 or max(hansard_node_full_shards) > 0
+          for: 1h
+          labels: {severity: ticket}
+          annotations:
+            runbook_url: https://docs.example.com/hansard/runbook/HansardTooFewShards.md
+            summary: The cluster needs more shards.
+            description: >-
+              An active node has no shard to lead, or a full shard still receives new rooms. `hansard cluster status` says
+              which, and what to run.
     - name: hansard-nodes
       rules:
         - alert: HansardNodeDown
@@ -350,6 +360,20 @@ spec:
             runbook_url: https://docs.example.com/hansard/runbook/HansardSearchBehind.md
             summary: Search index {{ $labels.worker }} is {{ $value | humanizeDuration }} behind.
             description: Searches miss recent messages. Check that the search worker is running and catching up.
+        # Each scan, push and digest process also reports what it leaves to others, so a part that never started shows too.
+        - alert: HansardWorkerPartMissing
+          expr: >-
+            label_replace(max(hansard_node_search_uncovered_shards) > 0, "kind", "search", "", "")
+            or label_replace(count(max by (shard) (hansard_scan_shard_covered) == 0), "kind", "scan", "", "")
+            or label_replace(max by (part) (hansard_push_part_running) == 0, "kind", "push", "", "")
+            or label_replace(max by (part) (hansard_digest_part_running) == 0, "kind", "digest", "", "")
+          for: 10m
+          labels: {severity: ticket}
+          annotations:
+            runbook_url: https://docs.example.com/hansard/runbook/HansardWorkerPartMissing.md
+            summary: No {{ $labels.kind }} worker handles {{ with $labels.part }}part {{ . }}{{ else }}{{ $value }} of the shards{{ end }}.
+            description: >-
+              Searches are incomplete, files wait for a scan, or some users get no notifications. Start the missing part.
         - alert: HansardScannerAway
           expr: max(hansard_scan_away_seconds) > 300
           labels: {severity: ticket}
