@@ -385,6 +385,7 @@ fn assemble(
         placement,
         routers: Arc::new(Routers::new(fanout)),
         deferrals: Default::default(),
+        older_workers: Default::default(),
         search_workers: SearchWorkers::default(),
         throttles,
         counters,

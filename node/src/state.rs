@@ -4,8 +4,8 @@ use std::sync::Arc;
 
 use crate::{
     backup_barrier::BackupBarrier, checkpoints::Checkpoints, counters::Counters, drain_turns::Tickets,
-    incarnations::Ledger, links::Routers, member::ClusterMember, office::Deferrals, placement::Placement,
-    search_workers::SearchWorkers, throttles::Throttles,
+    incarnations::Ledger, links::Routers, member::ClusterMember, office::Deferrals, older_workers::OlderWorkers,
+    placement::Placement, search_workers::SearchWorkers, throttles::Throttles,
 };
 
 /// A running node. Lower-level modules take only the components that they need, never the whole node.
@@ -18,6 +18,7 @@ pub(crate) struct Node {
     pub(crate) placement: Placement,
     pub(crate) routers: Arc<Routers>,
     pub(crate) deferrals: Deferrals,
+    pub(crate) older_workers: OlderWorkers,
     pub(crate) search_workers: SearchWorkers,
     pub(crate) throttles: Throttles,
     pub(crate) counters: Counters,

@@ -129,7 +129,8 @@ async fn dispatch(node: &Arc<Node>, call: wire::NodeCall, confirmed: Confirmed) 
         Call::Search(params) => {
             let (site, timeout) = (&node.member.config.site, Duration::from_millis(call.deadline_ms.into()));
             let person = convert::bytes(principal.person);
-            return node.search_workers.search(site, &person, params, None, timeout).await.map(Outcome::Found);
+            let found = node.search_workers.search(&view, site, &person, params, None, timeout);
+            return Box::pin(found).await.map(Outcome::Found);
         }
         Call::SearchRecord(params) => {
             let timeout = Duration::from_millis(call.deadline_ms.into());

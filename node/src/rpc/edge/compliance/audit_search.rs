@@ -50,7 +50,10 @@ pub(crate) async fn search(
     search.until_us = if search.until_us == 0 { latest_us } else { search.until_us.min(latest_us) };
     let (site, person) = (&node.member.config.site, bytes(principal.person));
     let remaining = deadline.saturating_duration_since(Instant::now());
-    node.search_workers.search(site, &person, &search, Some(wire::Looking { case, time_us }), remaining).await
+    // The node has applied the access, so its view includes every shard that was open before it.
+    let view = node.member.view().unwrap_or_default();
+    let looking = Some(wire::Looking { case, time_us });
+    Box::pin(node.search_workers.search(&view, site, &person, &search, looking, remaining)).await
 }
 
 /// Exports the audit log entries of a room's messages, including all their versions.
