@@ -8,7 +8,7 @@ use hansard_client::{
 };
 use hansard_domain::{limits::DEFAULT_WEIGHT, meta::NodeState};
 use rand::{Rng, seq::IndexedRandom};
-use tokio::time::sleep;
+use tokio::time::{sleep, timeout};
 
 use super::{
     notes::{Notes, Shared},
@@ -22,6 +22,8 @@ use crate::{
 };
 
 const PAUSE: Duration = Duration::from_millis(500);
+/// How long to wait for a legal hold, since the session's router may have stopped.
+const HOLD_TIMEOUT: Duration = Duration::from_secs(3);
 /// The offices' lease. It outlasts every run.
 const LEASE: Duration = Duration::from_secs(3_600);
 /// The refusals that end once the feature level has risen and enough nodes have joined.
@@ -177,7 +179,8 @@ impl Operator {
     /// Tries to place a legal hold, and returns whether that succeeded.
     async fn hold(&mut self) -> Result<bool, ClientError> {
         let room = self.shared.history.with(|inner| inner.rooms[&1].clone());
-        Ok(hold(&self.roamer.sign_in().await?, &room).await)
+        let client = self.roamer.sign_in().await?;
+        Ok(timeout(HOLD_TIMEOUT, hold(&client, &room)).await.unwrap_or(false))
     }
 
     /// Makes a site an office that has no home shard yet, wants a copy of every shard, and gives no provisional acks.
