@@ -81,6 +81,12 @@ impl Collector for NodeState {
         }
         for (name, help, value) in [
             ("node_links", "Connected routers", node.routers.links.count() as i64),
+            ("node_declarations", "Users and rooms declared by routers", node.routers.links.declarations() as i64),
+            (
+                "node_revoked_tokens",
+                "Revoked tokens that have not been purged",
+                node.member.view().map_or(0, |view| view.tokens.len()) as i64,
+            ),
             ("node_subscriptions", "Room subscriptions from routers", fanout.subscriptions.load(Ordering::Relaxed)),
             (
                 "node_subscriptions_lagging",

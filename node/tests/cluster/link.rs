@@ -20,6 +20,9 @@ use hansard_runtime::net::{Role, TcpTransport, Tls, channel};
 use tokio::sync::{mpsc, oneshot};
 use tokio_stream::wrappers::ReceiverStream;
 
+/// The name of a router that requests its revocations and declares its interests. The test must do both.
+pub(crate) const SELECTIVE: &str = "selective";
+
 type Waiting = Arc<Mutex<HashMap<u64, oneshot::Sender<Outcome>>>>;
 
 pub(crate) struct Link {

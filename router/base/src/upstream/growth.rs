@@ -30,8 +30,8 @@ impl Upstream {
         }
     }
 
-    /// Refuses a call for a room whose shard does not exist. The directory alone cannot tell such a shard from one that
-    /// has just opened.
+    /// Refuses a call for a room whose shard does not exist. Only `meta` can tell such a shard from one that has just
+    /// opened.
     pub(super) async fn check_shard_exists(&self, who: &Principal, room: Target) -> Result<(), Status> {
         let is_current = self.confirmed_shards(who).await? <= self.directory.shards();
         match is_current && self.directory.lacks_shard_of(room) {
