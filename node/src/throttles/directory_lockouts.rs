@@ -8,6 +8,8 @@ use std::time::Duration;
 
 use tokio::time::Instant;
 
+use super::eviction::evict_least_tried;
+
 /// How long a directory remembers wrong passwords, unless it is configured for longer than the Windows default.
 const RESET_AFTER: Duration = Duration::from_secs(31 * 60);
 /// The maximum number of accounts to track, and separately the maximum number of known sign-in addresses.
@@ -55,10 +57,8 @@ impl DirectoryLockouts {
     pub(crate) fn begin(&self, account: &str, address: &str, max_attempts: u32, now: Instant) -> Result<(), Duration> {
         let known = &mut *self.0.lock().unwrap_or_else(PoisonError::into_inner);
         if known.accounts.len() >= MAX_TRACKED && !known.accounts.contains_key(account) {
-            known.accounts.retain(|_, tries| now.saturating_duration_since(tries.all.1) < RESET_AFTER);
-            if known.accounts.len() >= MAX_TRACKED {
-                known.accounts.clear();
-            }
+            let recent = |Count(count, last)| if now.saturating_duration_since(last) < RESET_AFTER { count } else { 0 };
+            evict_least_tried(&mut known.accounts, |tries| recent(tries.all));
         }
         let is_known_address = known.known_addresses.contains(&(account.to_owned(), address.to_owned()));
         let none = Count(0, now);
@@ -104,6 +104,15 @@ mod tests {
                 assert!(counted < 10, "locked after {minute} minutes");
             }
         }
+    }
+
+    #[test]
+    fn full_table_stays_bounded_and_keeps_a_blocked_account() {
+        let (lockouts, start) = (DirectoryLockouts::default(), Instant::now());
+        while lockouts.begin("ann", "elsewhere", 3, start).is_ok() {}
+        (0..2 * MAX_TRACKED).for_each(|number| lockouts.begin(&number.to_string(), "elsewhere", 3, start).unwrap());
+        assert!(lockouts.0.lock().unwrap().accounts.len() <= MAX_TRACKED);
+        assert_eq!(lockouts.begin("ann", "elsewhere", 3, start), Err(RESET_AFTER));
     }
 
     #[test]

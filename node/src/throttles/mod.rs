@@ -1,6 +1,7 @@
 //! Limits on what a misused account or a misconfigured directory can do, counted across all routers.
 
 mod directory_lockouts;
+mod eviction;
 pub(crate) mod mass_lockout;
 mod password_attempts;
 mod refused_accesses;

@@ -11,6 +11,8 @@ use tokio::time::Instant;
 
 use hansard_runtime::bucket::Bucket;
 
+use super::eviction::evict_least_tried;
+
 /// Wrong passwords allowed for one account: the burst, and the rate per minute.
 const ACCOUNT_LIMIT: (u32, u32) = (10, 1);
 /// Wrong passwords allowed from one address: the burst, and the rate per minute.
@@ -37,13 +39,15 @@ impl PasswordAttempts {
     /// Counts an attempt before the password is checked. The error is the time to wait.
     pub(crate) fn begin(&self, account: &str, address: &str, now: Instant) -> Result<(), Duration> {
         let known = &mut *self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        // The address is checked first, so that a blocked address can neither fill the table nor block more accounts.
+        let of_address = bucket(&mut known.addresses, address.to_owned(), ADDRESS_LIMIT, now);
+        of_address.take(ATTEMPT_COST, now)?;
         let home = known.known_addresses.get_mut(&(account.to_owned(), address.to_owned()));
         let of_account = match home {
             Some(home) => home,
             None => bucket(&mut known.accounts, account.to_owned(), ACCOUNT_LIMIT, now),
         };
-        of_account.take(ATTEMPT_COST, now)?;
-        bucket(&mut known.addresses, address.to_owned(), ADDRESS_LIMIT, now).take(ATTEMPT_COST, now)
+        of_account.take(ATTEMPT_COST, now).inspect_err(|_| of_address.refund(ATTEMPT_COST))
     }
 
     /// Records a correct password: refunds the attempt, and remembers the address as one of the owner's.
@@ -67,12 +71,7 @@ fn bucket<K: Eq + Hash>(
     now: Instant,
 ) -> &mut Bucket {
     if all.len() >= MAX_TRACKED && !all.contains_key(&key) {
-        // Evict full buckets, which carry no information. If there are none, clear the table: an attacker who fills it
-        // only resets the attempt counts.
-        all.retain(|_, bucket| !bucket.is_full(now));
-        if all.len() >= MAX_TRACKED {
-            all.clear();
-        }
+        evict_least_tried(all, |bucket| bucket.used(now));
     }
     all.entry(key).or_insert_with(|| Bucket::new(per_minute, burst * ATTEMPT_COST, now))
 }
@@ -108,11 +107,21 @@ mod tests {
     }
 
     #[test]
-    fn number_of_tracked_accounts_is_bounded() {
+    fn blocked_address_does_not_use_up_an_accounts_attempts() {
         let (guesses, start) = (PasswordAttempts::default(), Instant::now());
+        (0..ADDRESS_LIMIT.0).for_each(|number| guesses.begin(&number.to_string(), "blocked", start).unwrap());
+        assert!((0..100).all(|_| guesses.begin("alice", "blocked", start).is_err()));
+        guesses.begin("alice", "elsewhere", start).unwrap();
+    }
+
+    #[test]
+    fn full_table_stays_bounded_and_keeps_a_blocked_account() {
+        let (guesses, start) = (PasswordAttempts::default(), Instant::now());
+        while guesses.begin("alice", "elsewhere", start).is_ok() {}
         for number in 0..2 * MAX_TRACKED {
             let _ = guesses.begin(&number.to_string(), &number.to_string(), start);
         }
         assert!(guesses.0.lock().unwrap().accounts.len() <= MAX_TRACKED);
+        guesses.begin("alice", "a third place", start).unwrap_err();
     }
 }

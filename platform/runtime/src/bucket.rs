@@ -44,9 +44,10 @@ impl Bucket {
         Duration::from_secs_f64((-self.level).max(0.0) / self.per_second).min(max_wait)
     }
 
-    pub fn is_full(&self, now: Instant) -> bool {
+    /// Returns the number of whole tokens that were taken and have not been refilled.
+    pub fn used(&self, now: Instant) -> u32 {
         let elapsed = now.saturating_duration_since(self.updated_at).as_secs_f64();
-        self.level + elapsed * self.per_second >= self.burst
+        (self.burst - self.level - elapsed * self.per_second) as u32
     }
 
     /// Returns tokens that were taken for an operation that did not happen.
