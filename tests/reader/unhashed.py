@@ -79,7 +79,9 @@ def members(lines: list[dict[str, Any]], layout: int) -> dict[str, list[dict[str
     for line in lines:
         periods, actor, person = rooms.setdefault(line["room"], []), line["actor"], line.get("person")
         newest = {period["person"]: period for period in periods}
-        joined = {"room_created": [actor, person], "joined": [actor], "invited": [person]}.get(line["kind"], [])
+        # An entry that reopens a direct message names the peer.
+        peer = person if layout >= 1 else None
+        joined = {"room_created": [actor, person], "joined": [actor, peer], "invited": [person]}.get(line["kind"], [])
         departed = {"left": actor, "removed": person}.get(line["kind"])
         for member in filter(None, joined):
             last = newest.get(member)

@@ -244,13 +244,15 @@ impl Manifest {
                 let counted = rooms.entry(room).or_default();
                 // After a restore, a room resumes at a higher seq. The skipped seqs have no entries, and do not count
                 // as missing.
-                let lost = target_seq.filter(|_| kind == Kind::RoomRestored.name()).map_or(0, |kept| seq - kept - 1);
-                (counted.entries, counted.last) = (counted.entries + 1 + lost, seq.max(counted.last));
+                let kept = target_seq.filter(|_| kind == Kind::RoomRestored.name());
+                let covered = kept.map_or(1, |kept| seq.saturating_sub(kept));
+                (counted.entries, counted.last) = (counted.entries.saturating_add(covered), seq.max(counted.last));
                 if !line.contains(MESSAGE_KIND) {
                     let mut step: Step = serde_json::from_str(&line).doing(damaged)?;
                     if self.layout == 0 {
-                        // Layout 0 lists no later readers in public rooms or branches.
+                        // Layout 0 lists no later readers in public rooms or branches, and no peer of a reopened DM.
                         step.visibility = None;
+                        step.person.take_if(|_| step.kind == "joined");
                         if step.rule == RuleId::MembersBranch.number() {
                             step.rule = 0;
                         }

@@ -83,7 +83,12 @@ impl Members {
                     self.enter(person, role.unwrap_or("owner"), step);
                 }
             }
-            "joined" => self.enter(&step.actor, role.unwrap_or("member"), step),
+            // An entry that reopens a DM also names the peer.
+            "joined" => {
+                for person in std::iter::once(&step.actor).chain(&step.person) {
+                    self.enter(person, role.unwrap_or("member"), step);
+                }
+            }
             "invited" => {
                 let Some(person) = &step.person else { return };
                 let must_rejoin =
@@ -192,6 +197,18 @@ mod tests {
         let readers =
             members.into_periods().into_iter().filter_map(|period| Some((period.person, period.reads_from_seq?)));
         assert_eq!(readers.collect::<Vec<_>>(), [("public".into(), 1), ("shared".into(), 2), ("branch".into(), 1)]);
+    }
+
+    #[test]
+    fn reopened_dm_lists_both_users() {
+        let mut members = Members::default();
+        let steps = [("room_created", "bob"), ("removed", "ann"), ("removed", "bob"), ("joined", "bob")];
+        for ((kind, person), seq) in steps.into_iter().zip(1..) {
+            let (kind, actor, person) = (kind.into(), "ann".into(), Some(person.into()));
+            members.apply(&Step { seq, kind, actor, person, ..Step::default() });
+        }
+        let current = members.into_periods().into_iter().filter(|period| period.contains(4));
+        assert_eq!(Vec::from_iter(current.map(|period| period.person)), ["ann", "bob"]);
     }
 
     #[test]

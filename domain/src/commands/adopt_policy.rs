@@ -142,5 +142,8 @@ mod tests {
         assert_eq!(run_with_policy(&mut world, 98, 3, None, ANN, SEND), Ok(6));
         world.reload();
         assert_eq!(listed(&world), (vec![false], 1, vec![1, 2, 3, 4, 5, 6]));
+        let mut presence = crate::read::audit::Presence::default();
+        let Ok(()) = presence.replay(&world.rows, ROOM, 6);
+        assert_eq!(Vec::from_iter(presence.members().map(|(person, _)| person)), [ANN, BOB], "auditors see both");
     }
 }

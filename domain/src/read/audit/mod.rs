@@ -333,14 +333,12 @@ impl Presence {
         let role = row.role.unwrap_or(Role::Member);
         let mut set = |person: PersonId, role: Role, inside: bool| self.people.insert(person, (role, inside));
         match (row.kind, row.person) {
-            (Kind::RoomCreated, peer) => {
+            // An entry that reopens a DM names the peer, as does the one that creates it.
+            (Kind::RoomCreated | Kind::Joined, peer) => {
                 set(row.actor, role, true);
                 peer.map(|peer| set(peer, role, true));
             }
             (Kind::Renamed, _) if row.role.is_some() => {
-                set(row.actor, role, true);
-            }
-            (Kind::Joined, _) => {
                 set(row.actor, role, true);
             }
             (Kind::Left, _) => {
