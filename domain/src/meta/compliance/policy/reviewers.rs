@@ -1,5 +1,5 @@
-//! Finds the users whose held messages no reviewer could release. A reviewer is any user with a scope that covers the
-//! sender's messages.
+//! Finds the users whose held messages no reviewer could release. A reviewer is any user with a scope that allows
+//! reviews and covers the sender's messages.
 
 use std::collections::BTreeSet;
 
@@ -9,7 +9,7 @@ use crate::base::ids::PersonId;
 use crate::limits::MAX_PAGE;
 use crate::meta::compliance::audit::{ListKind, RecordFilter, list, resolve_scope};
 use crate::meta::identity::read::list_people;
-use crate::meta::model::audit::Scope;
+use crate::meta::model::audit::{Grant, Scope};
 use crate::meta::model::policy::Policy;
 use crate::meta::model::policy::content::ContentAction;
 use crate::meta::rows::users::principal_of;
@@ -55,7 +55,7 @@ fn reviewers<R: Rows>(rows: &R, now_us: i64) -> Result<Vec<Reviewer>, R::Error> 
     loop {
         let (page, next) = list(rows, ListKind::Scopes, &RecordFilter::default(), &after, MAX_PAGE)?;
         let scopes = page.into_iter().map(|(_, row)| expect_intact(Scope::decode(&row), Table::Scope));
-        for scope in scopes.filter(|scope| scope.is_in_force(now_us)) {
+        for scope in scopes.filter(|scope| scope.is_in_force(now_us) && scope.grant.includes(Grant::Reviews)) {
             // A scope with too many users to resolve grants no access.
             let Some(extent) = resolve_scope(rows, &scope)?.filter(|extent| extent.has_time(now_us)) else { continue };
             found.push((principal_of(rows, scope.auditor)?, extent.people.map(BTreeSet::from_iter)));

@@ -3,9 +3,17 @@
 use super::*;
 use crate::level::{LIMITED_SCOPES, OPERATOR_AUDIT};
 use crate::meta::compliance::audit::read::may_count;
-use crate::meta::compliance::policy::reviewers::unreviewed;
+use crate::meta::compliance::policy::{CoverageGap, reviewers};
 use crate::meta::model::policy::content::{ContentAction, ContentRule};
 use crate::meta::model::policy::{Policy, PolicySpec};
+
+/// Returns the users whose messages nobody could release, under a rule that holds messages for review.
+fn unreviewed(world: &World) -> Vec<CoverageGap> {
+    let words = vec!["falcon".to_owned()];
+    let rule = ContentRule { name: "falcon".into(), words, action: ContentAction::Hold, ..ContentRule::default() };
+    let policy = Policy::new(PolicySpec { content: vec![rule], ..PolicySpec::default() }).expect("a policy");
+    reviewers::unreviewed(&world.rows, &policy, world.now_us).unwrap_or_default()
+}
 
 #[test]
 fn statistics_scope_needs_approval_and_grants_no_reading() {
@@ -28,6 +36,7 @@ fn statistics_scope_needs_approval_and_grants_no_reading() {
     world.ok(OLGA, OPERATOR, AccountAction::Approve(2));
     assert!(may(&world, 10 * day_us, now_us) && !may(&world, 8 * day_us, now_us) && !may(&world, 10 * day_us, ends_us));
     assert_eq!(world.refused(BEN, AUDITOR, access("2026-17", "who writes")), Refusal::OutOfScope);
+    assert!(unreviewed(&world)[0].people > 1, "the auditor is not a reviewer");
 }
 
 #[test]
@@ -51,10 +60,6 @@ fn review_scope_grants_no_other_reading() {
     let (case, ends_us, grant) = ("2026-17".to_owned(), world.now_us + HOUR_US, Grant::Reviews);
     let request = AuditAction::RequestScope { scope: SCOPE, case, auditor: BEN, extent: of_room(), ends_us, grant };
     assert_eq!(audit(request.clone()).min_level(), LIMITED_SCOPES, "no earlier release can read it");
-    let words = vec!["falcon".to_owned()];
-    let rule = ContentRule { name: "falcon".into(), words, action: ContentAction::Hold, ..ContentRule::default() };
-    let policy = Policy::new(PolicySpec { content: vec![rule], ..PolicySpec::default() }).expect("a policy");
-    let unreviewed = |world: &World| unreviewed(&world.rows, &policy, world.now_us).unwrap_or_default();
     assert!(unreviewed(&world)[0].people > 1, "no reviewer could release anything");
     world.ok(ANN, OFFICER, audit(request));
     world.ok(OLGA, OPERATOR, AccountAction::Approve(2));
