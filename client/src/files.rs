@@ -10,7 +10,7 @@ use prost::bytes::Bytes;
 use tokio::io::{AsyncRead, AsyncReadExt, AsyncSeek, AsyncSeekExt, AsyncWrite, AsyncWriteExt};
 use tokio::time::{Instant, sleep};
 use tonic::body::Body;
-use tonic::codegen::http::{Request, Response, header, request::Builder};
+use tonic::codegen::http::{Request, Response, StatusCode, header, request::Builder};
 use tonic::transport::Channel;
 use tower::{Service, ServiceExt};
 
@@ -144,6 +144,10 @@ impl Client {
                 }
             };
             let response = transfer.request_with_retry(range_request, Bytes::new()).await?;
+            if written > 0 && response.status() != StatusCode::PARTIAL_CONTENT {
+                let why = "the download was interrupted, and the server or a proxy did not resume it; start it again";
+                return Err(ClientError::Protocol(why.to_owned()));
+            }
             tag = Some(text(&response, "etag")?);
             let mut body = response.into_body();
             let failure = loop {

@@ -51,13 +51,17 @@ impl Files {
             return Err(FilesError::NoPreview);
         }
         let object = name(&ticket.id, PREVIEW);
-        let _permit = match self.objects.read(&object).await {
+        let permit = match self.objects.read(&object).await {
             Ok(preview) => return decrypt(ticket, PREVIEW, &preview).map(Bytes::from),
             Err(ObjectsError::Missing(_)) => DECODE_PERMIT.acquire().await.map_err(|_| FilesError::NoPreview)?,
             Err(error) => return Err(error.into()),
         };
         let picture: Vec<Bytes> = self.reader(ticket, info).read(0..info.metadata.bytes).try_collect().await?;
-        let preview = tokio::task::spawn_blocking(move || thumbnail(&picture.concat()));
+        let preview = tokio::task::spawn_blocking(move || {
+            // The task continues if the request is cancelled, so it must own the permit.
+            let _permit = permit;
+            thumbnail(&picture.concat())
+        });
         let preview = preview.await.ok().flatten().ok_or(FilesError::NoPreview)?;
         match self.objects.create(&object, encrypt(ticket, PREVIEW, &preview)).await {
             Ok(()) | Err(ObjectsError::Exists(_)) => Ok(preview.into()),
