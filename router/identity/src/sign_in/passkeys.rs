@@ -138,8 +138,7 @@ fn current_challenge<'a>(sign_in: &SignIn, own: &'a OwnPageRequest) -> Result<&'
         bytes.first_chunk().map(|time| i64::from_be_bytes(*time))
     });
     // Another router's clock may be ahead.
-    let fresh = issued_s
-        .is_some_and(|issued_s| (issued_s - CHALLENGE_LIFE_S..=issued_s + CHALLENGE_LIFE_S).contains(&now_s(sign_in)));
+    let fresh = issued_s.is_some_and(|issued_s| issued_s.abs_diff(now_s(sign_in)) <= CHALLENGE_LIFE_S.unsigned_abs());
     let late = || refuse::unauthenticated(reason::SIGN_IN_REFUSED, "the passkey request has expired: try again");
     challenge.filter(|_| fresh).ok_or_else(late)
 }
