@@ -45,7 +45,7 @@ pub const LEVELS: &[Level] = &[
     },
     Level {
         release: Release { major: 0, minor: 4 },
-        summary: "strict mode for offices; failovers that report their loss and hold scheduled messages; recovery from a lost office's disks; encrypted backups; token revocations that stop scheduled messages; profile histories; erasure of profiles, room names and topics",
+        summary: "strict mode for offices; failovers that report their loss and hold scheduled messages; recovery from a lost office's disks; encrypted backups; token revocations that stop scheduled messages; profile histories; erasure of profiles, room names and topics; added, weighted and confined shards",
     },
     // The next level goes here. Its features either say `since 5` in their table, or check the current level.
 ];
@@ -135,6 +135,12 @@ pub const SCHEDULE_TOKENS: u64 = 4;
 
 /// The first level with the time index, which finds the rooms with a user's newest list items, such as mentions.
 pub const TIME_INDEX: u64 = 4;
+
+/// The first level at which shards can be added, weighted and confined to sites.
+pub const ADDED_SHARDS: u64 = 4;
+
+/// The first level at which any number of tokens can be revoked, and expired revocations are purged oldest first.
+pub const UNLIMITED_REVOCATIONS: u64 = 4;
 
 /// The newest level that this program supports.
 pub const NEWEST: u64 = LEVELS.len() as u64;

@@ -210,8 +210,16 @@ pub const MAX_ERASED_BYTES: usize = 10 * MAX_ERASED;
 pub const ENTRY_BASE: u64 = 1_000_000_000_000_000;
 /// Slots in the table that maps rooms and users to shards. 12 bits give many more slots than any cluster has shards.
 pub const SLOTS: usize = 4_096;
-/// Shards of a cluster, besides meta.
+/// Shards of a cluster, besides meta. This includes forming shards.
 pub const MAX_SHARDS: usize = 1_024;
+/// Voters per node, on average, beyond which no shards can be added. Each replica costs heartbeats and memory.
+pub const MAX_SHARDS_PER_NODE: usize = 256;
+/// The weight of a shard until an operator changes it. Shards get new rooms and users in proportion to their weights.
+pub const DEFAULT_WEIGHT: u32 = 100;
+/// The highest weight of a shard: a hundred times the default share.
+pub const MAX_WEIGHT: u32 = 10_000;
+/// Sites to which one shard can be confined. Every router receives them with the placement.
+pub const MAX_CONFINED_SITES: usize = 8;
 /// Nodes per cluster. Up to feature level 2, this includes decommissioned nodes.
 pub const MAX_NODES: usize = 1_024;
 /// From this many nodes, operators are warned, and a new node evicts one that never held data. No real cluster needs so
@@ -234,7 +242,7 @@ pub const MAX_OFFICE_BYTES: usize = 63;
 pub const MIN_LEASE_S: u64 = 4;
 /// The longest office lease in seconds. An isolated office can miss revocations, and delay a failover, for this long.
 pub const MAX_LEASE_S: u64 = 30 * 86_400;
-/// Revoked tokens remembered until they expire.
+/// Revoked tokens remembered until they expire, below feature level 4. Later levels have no limit.
 pub const MAX_REVOKED_TOKENS: usize = 100_000;
 /// Rooms that have left the shard of their slot.
 pub const MAX_MOVED_ROOMS: usize = 1_000_000;

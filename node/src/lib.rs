@@ -26,6 +26,7 @@ mod member;
 mod meta;
 mod metrics;
 mod office;
+mod older_workers;
 mod outbox;
 mod placement;
 mod rpc;

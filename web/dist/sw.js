@@ -1,5 +1,5 @@
-const CACHE = 'hansard-' + "4069994e1537";
-const FILES = ["/","/icon.svg","/assets/common-BKXCDa-s.js","/assets/common-D4TFyFpH.js","/assets/files-CAmgoOnN.js","/assets/index-DbvUcPDY.js","/assets/opening-Bi9LfbBb.css","/assets/worker-BcncYimv.js"];
+const CACHE = 'hansard-' + "993b72d15db4";
+const FILES = ["/","/icon.svg","/assets/common-BvGPDWI1.js","/assets/common-DqdWbPLF.js","/assets/files-D1CRyuxU.js","/assets/index-v1gZvV7B.js","/assets/opening-Bi9LfbBb.css","/assets/worker-B5Wt0Kr9.js"];
 const WORDS = {"de":["/assets/files-de-BKbgO6UJ.js","/assets/words-de-aPVdzDjR.js"],"en":["/assets/files-en-CBOn5yUv.js","/assets/words-en-BCNrql-6.js"]};
 const PRECACHED = [...FILES, ...(WORDS[location.search.slice(1)] ?? Object.values(WORDS).flat())];
 const TIMEOUT_MS = 4000;

@@ -58,6 +58,10 @@ const EXAMPLES: &[(&str, &str)] = &[
     ("Take a backup", "hansard backup create --config worker.toml --store /mnt/backups"),
     ("Test the latest backup", "hansard backup verify --store /mnt/backups"),
     (
+        "Plan a restore on two nodes",
+        "hansard backup plan --store /mnt/backups --node node1,boston,node1:7400 --node node2,denver,node2:7400",
+    ),
+    (
         "Restore the latest backup",
         "hansard backup restore --store /mnt/backups --config node.toml --by 'Ann Smith' --by 'Bob Jones'",
     ),

@@ -92,6 +92,12 @@ bugs! {
     RecoveryNeedsFlush = "recovery-needs-flush";
     /// Recovery uses the voters as of the last flush, and ignores later membership changes.
     RecoveryByOldVoters = "recovery-by-old-voters";
+    /// A backup leaves out a shard that was added after the previous backup.
+    ManifestWithoutNewShard = "manifest-without-new-shard";
+    /// A restore repeats only the erasures that the part with `meta` lists.
+    ErasureOfOtherPartForgotten = "erasure-of-other-part-forgotten";
+    /// A restored shard is no longer confined to its sites.
+    RestoreDropsConfinement = "restore-drops-confinement";
     /// A shard with a home office acks a change that no off-site replica has.
     AckSkipsOffsite = "ack-not-beyond";
     /// A retry is acked before an off-site replica has the original request.
@@ -120,8 +126,36 @@ bugs! {
     FlappingSkipsCopy = "flapping-skips-copy";
     /// An ack without an off-site copy is not marked as provisional.
     ProvisionalUnmarked = "provisional-unmarked";
+    /// A running worker ignores the shards that are added after it started.
+    WorkerKeepsOldShardList = "worker-keeps-old-shard-list";
+    /// A search whose shards are not all indexed by a responding worker is reported as complete.
+    PartMissingLooksComplete = "part-missing-looks-complete";
     /// An isolated office ignores strict mode.
     StrictIgnored = "strict-ignored";
+    /// A node sends a router that links again only the revocations that follow, and skips those it has missed.
+    DifferenceSkippedOnRelink = "difference-skipped-on-relink";
+    /// A node does not send routers the revocations that it received in a snapshot.
+    SnapshotInstallSendsNoDifference = "snapshot-install-sends-no-difference";
+    /// A router does not repeat its declarations of interest on a new link.
+    InterestLostOnNewLink = "interest-lost-on-new-link";
+    /// A router never withdraws a declaration of interest.
+    InterestNeverDropped = "interest-never-dropped";
+    /// The claim for a new room takes its name and topic to the creator's home shard, even if the room is confined.
+    ClaimKeepsRoomName = "claim-keeps-room-name";
+    /// A confined room gets a branch in a shard that has replicas at other sites.
+    BranchLeavesConfinement = "branch-leaves-confinement";
+    /// A retry of a room creation chooses among the current shards, instead of using the slot of its claim.
+    RetryDrawsNewShard = "retry-draws-new-shard";
+    /// An added shard opens without the legal holds that `meta` has.
+    ShardOpensBeforeHolds = "open-before-holds";
+    /// A forming shard keeps its id when it is placed again, so a second Raft group is bootstrapped under that id.
+    ShardBootstrappedTwice = "shard-bootstrapped-twice";
+    /// The slot of a DM depends on which of the two users opens it.
+    TwoDirectRooms = "two-direct-rooms";
+    /// A confined shard gets observers outside its sites.
+    ObserverIgnoresConfinement = "observer-ignores-confinement";
+    /// A forced failover ends a shard's confinement, so the successor's new voters may be at any site.
+    SuccessorOutsideSites = "successor-outside-sites";
 }
 
 #[cfg(not(feature = "seeded-bugs"))]

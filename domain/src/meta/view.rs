@@ -5,12 +5,15 @@ use std::sync::Arc;
 
 use super::model::audit::Notice;
 use super::model::failover::{FailoverCount, OfficeFailover, ShardFailover};
+use super::model::journal_map::JournalMap;
 use super::model::office::Office;
 use super::model::placement::{MovedRoom, Node, NodeState, ShardPlace};
 use super::model::policy::Policy;
+use super::model::revoked_tokens::RevokedTokens;
 use crate::base::bug::{self, Bug};
 use crate::base::ids::{ClusterId, NodeId, PersonId, RoomId, ShardId};
 use crate::level::FIRST;
+use crate::limits::SLOTS;
 
 /// Determines which of a user's tokens and sessions are valid.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
@@ -54,18 +57,21 @@ pub struct MetaView {
     pub for_load_tests: bool,
     /// All nodes, including decommissioned ones.
     pub nodes: BTreeMap<NodeId, Node>,
-    /// The room shards, by ordinal.
+    /// The open room shards, by ordinal. The list only grows, at its end.
     pub shards: Vec<ShardPlace>,
+    /// The shards that were added but are not open yet. They have no ordinal, no slot and no rooms.
+    pub forming: BTreeMap<ShardId, ShardPlace>,
     /// The placement of the `meta` group.
     pub meta: Option<ShardPlace>,
-    /// The shard ordinal for each of the 4,096 slots. Empty before the bootstrap.
+    /// The shard ordinal for each slot: 4,096 for the initial shards, then one for each added shard. Empty before the
+    /// bootstrap.
     pub slots: Vec<u16>,
     /// Rooms that are not in the shard of their slot.
     pub moved: BTreeMap<RoomId, MovedRoom>,
-    /// The expiry time of each revoked token, in Unix seconds, by token id (`jti`).
-    pub tokens: BTreeMap<String, i64>,
+    /// The revoked tokens that have not been purged.
+    pub tokens: RevokedTokens,
     /// The users whose epoch is not 0.
-    pub people: BTreeMap<PersonId, PersonEpoch>,
+    pub people: JournalMap<PersonId, PersonEpoch>,
     /// The feature level to which the cluster was raised, or 0 if it never was: see [`MetaView::level`].
     pub raised_to: u64,
     /// When the feature level was last raised, in microseconds UTC, or 0 if it never was.
@@ -128,7 +134,28 @@ impl MetaView {
         self.places().find(|place| place.shard == shard)
     }
 
-    /// Returns all placements, starting with that of `meta`.
+    /// Like [`Self::place`], but also finds a forming shard.
+    pub fn place_or_forming(&self, shard: ShardId) -> Option<&ShardPlace> {
+        self.forming.get(&shard).or_else(|| self.place(shard))
+    }
+
+    /// Whether a forming shard was placed again under a new id, so that the replicas of this id can be deleted. A stale
+    /// view may miss that, but never reports it wrongly.
+    pub fn is_abandoned(&self, shard: ShardId) -> bool {
+        self.shards.iter().chain(self.forming.values()).any(|place| place.shard.supersedes(shard))
+    }
+
+    /// Whether any shard, open or forming, was added after the bootstrap.
+    pub fn has_added_shards(&self) -> bool {
+        !self.forming.is_empty() || self.slots.len() > SLOTS
+    }
+
+    /// Whether a shard's confinement allows a replica on this node.
+    pub fn allows_node(&self, place: &ShardPlace, node: NodeId) -> bool {
+        !place.is_confined() || self.site_of(node).is_some_and(|site| place.allows_site(site))
+    }
+
+    /// Returns the placements of `meta` and of all open shards, in this order.
     pub fn places(&self) -> impl Iterator<Item = &ShardPlace> {
         self.meta.iter().chain(&self.shards)
     }

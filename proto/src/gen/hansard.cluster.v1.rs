@@ -889,7 +889,7 @@ pub struct AdjustShardRequest {
     #[prost(bytes = "bytes", tag = "2")]
     pub cluster: ::prost::bytes::Bytes,
     /// The desired state.
-    #[prost(oneof = "adjust_shard_request::Change", tags = "3, 4")]
+    #[prost(oneof = "adjust_shard_request::Change", tags = "3, 4, 5")]
     pub change: ::core::option::Option<adjust_shard_request::Change>,
 }
 /// Nested message and enum types in `AdjustShardRequest`.
@@ -903,6 +903,9 @@ pub mod adjust_shard_request {
         /// The desired leader, which must be a voter.
         #[prost(uint64, tag = "4")]
         Leader(u64),
+        /// What a forming shard must have committed, and replicated to all its voters, before it opens.
+        #[prost(message, tag = "5")]
+        Prepare(super::ShardRequirements),
     }
 }
 impl ::prost::Name for AdjustShardRequest {
@@ -913,6 +916,29 @@ impl ::prost::Name for AdjustShardRequest {
     }
     fn type_url() -> ::prost::alloc::string::String {
         "/hansard.cluster.v1.AdjustShardRequest".into()
+    }
+}
+/// The state of `meta` that a forming shard must have adopted.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct ShardRequirements {
+    /// The feature level.
+    #[prost(uint64, tag = "1")]
+    pub level: u64,
+    /// The revision of the legal holds.
+    #[prost(uint64, tag = "2")]
+    pub holds_revision: u64,
+    /// The version of the active policy; 0 if there is none.
+    #[prost(uint64, tag = "3")]
+    pub policy_version: u64,
+}
+impl ::prost::Name for ShardRequirements {
+    const NAME: &'static str = "ShardRequirements";
+    const PACKAGE: &'static str = "hansard.cluster.v1";
+    fn full_name() -> ::prost::alloc::string::String {
+        "hansard.cluster.v1.ShardRequirements".into()
+    }
+    fn type_url() -> ::prost::alloc::string::String {
+        "/hansard.cluster.v1.ShardRequirements".into()
     }
 }
 /// A shard's desired membership.
@@ -3524,6 +3550,15 @@ pub struct LinkRequest {
     /// Requests for changes to room lists. Releases up to 0.3 ignore them.
     #[prost(message, repeated, tag = "40")]
     pub watches: ::prost::alloc::vec::Vec<WatchChanges>,
+    /// Requests the revocations after this revision of `meta`; 0 for all. Sent once, if the hello announced it.
+    #[prost(uint64, optional, tag = "41")]
+    pub revocations_after: ::core::option::Option<u64>,
+    /// Changes to the signals that the router needs. Releases up to 0.3 ignore them.
+    #[prost(message, repeated, tag = "42")]
+    pub declarations: ::prost::alloc::vec::Vec<Declaration>,
+    /// True once the router has declared all its interests. Until then, it receives every signal and every change.
+    #[prost(bool, tag = "43")]
+    pub declared_all: bool,
 }
 impl ::prost::Name for LinkRequest {
     const NAME: &'static str = "LinkRequest";
@@ -3533,6 +3568,42 @@ impl ::prost::Name for LinkRequest {
     }
     fn type_url() -> ::prost::alloc::string::String {
         "/hansard.cluster.v1.LinkRequest".into()
+    }
+}
+/// Declares or withdraws a router's interest in signals. It lasts as long as the link.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct Declaration {
+    /// True if the router no longer needs the topic.
+    #[prost(bool, tag = "4")]
+    pub withdrawn: bool,
+    /// The subject, 16 bytes.
+    #[prost(oneof = "declaration::Topic", tags = "1, 2, 3")]
+    pub topic: ::core::option::Option<declaration::Topic>,
+}
+/// Nested message and enum types in `Declaration`.
+pub mod declaration {
+    /// The subject, 16 bytes.
+    #[derive(Clone, PartialEq, Eq, Hash, ::prost::Oneof)]
+    pub enum Topic {
+        /// A user with a session at the router: the user's own updates, room list changes and presence.
+        #[prost(bytes, tag = "1")]
+        SessionsOf(::prost::bytes::Bytes),
+        /// A known member of a room that the router follows: the user's presence.
+        #[prost(bytes, tag = "2")]
+        Member(::prost::bytes::Bytes),
+        /// A room that the router follows: every presence that lists the room.
+        #[prost(bytes, tag = "3")]
+        Room(::prost::bytes::Bytes),
+    }
+}
+impl ::prost::Name for Declaration {
+    const NAME: &'static str = "Declaration";
+    const PACKAGE: &'static str = "hansard.cluster.v1";
+    fn full_name() -> ::prost::alloc::string::String {
+        "hansard.cluster.v1.Declaration".into()
+    }
+    fn type_url() -> ::prost::alloc::string::String {
+        "/hansard.cluster.v1.Declaration".into()
     }
 }
 /// A batch from the node.
@@ -3596,6 +3667,12 @@ impl ::prost::Name for Committed {
 /// Identifies the router.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct LinkHello {
+    /// True if the router sends `revocations_after`. Until it does, directory updates carry only `leaders`.
+    #[prost(bool, tag = "41")]
+    pub requests_revocations: bool,
+    /// True if the router sends `declarations`. It then receives stored presence only for the users that it declares.
+    #[prost(bool, tag = "42")]
+    pub declares_interest: bool,
     /// The router's name.
     #[prost(string, tag = "1")]
     pub router: ::prost::alloc::string::String,
@@ -3611,6 +3688,9 @@ pub struct LinkHello {
     /// The router's WebSocket address for clients, advertised as an alternate.
     #[prost(string, tag = "21")]
     pub client_ws_address: ::prost::alloc::string::String,
+    /// True if the router can route the ids of added shards. Otherwise nodes refuse its calls once a shard is added.
+    #[prost(bool, tag = "60")]
+    pub knows_added_shards: bool,
 }
 impl ::prost::Name for LinkHello {
     const NAME: &'static str = "LinkHello";
@@ -4772,6 +4852,9 @@ pub struct FoundMessage {
     /// The text around the match.
     #[prost(message, repeated, tag = "3")]
     pub excerpt: ::prost::alloc::vec::Vec<Piece>,
+    /// The result's position, as a cursor. Results are in descending order of these bytes. Older workers do not set it.
+    #[prost(bytes = "bytes", tag = "4")]
+    pub key: ::prost::bytes::Bytes,
     /// For an auditor: the domain number of the content state, starting at 0.
     #[prost(uint32, tag = "70")]
     pub state: u32,
@@ -6436,7 +6519,7 @@ pub struct Operate {
     #[prost(bytes = "bytes", tag = "1")]
     pub request_id: ::prost::bytes::Bytes,
     /// The command.
-    #[prost(oneof = "operate::Command", tags = "2, 3, 4, 5, 6, 7, 8, 9")]
+    #[prost(oneof = "operate::Command", tags = "2, 3, 4, 5, 6, 7, 8, 9, 10, 11")]
     pub command: ::core::option::Option<operate::Command>,
 }
 /// Nested message and enum types in `Operate`.
@@ -6468,6 +6551,12 @@ pub mod operate {
         /// Returns the shard with this id or name to automatic placement.
         #[prost(string, tag = "9")]
         RebalanceShard(::prost::alloc::string::String),
+        /// Adds empty shards.
+        #[prost(message, tag = "10")]
+        AddShards(super::AddShards),
+        /// Sets a shard's share of new rooms and users.
+        #[prost(message, tag = "11")]
+        SetShardWeight(super::SetShardWeight),
     }
 }
 impl ::prost::Name for Operate {
@@ -6478,6 +6567,49 @@ impl ::prost::Name for Operate {
     }
     fn type_url() -> ::prost::alloc::string::String {
         "/hansard.cluster.v1.Operate".into()
+    }
+}
+/// The shards to add.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct AddShards {
+    /// The number of shards.
+    #[prost(uint32, tag = "1")]
+    pub count: u32,
+    /// The site of their home office. Empty if they are spread over the sites.
+    #[prost(string, tag = "2")]
+    pub office: ::prost::alloc::string::String,
+    /// The only sites that may store their content. Empty if they are not confined.
+    #[prost(string, repeated, tag = "3")]
+    pub confined: ::prost::alloc::vec::Vec<::prost::alloc::string::String>,
+}
+impl ::prost::Name for AddShards {
+    const NAME: &'static str = "AddShards";
+    const PACKAGE: &'static str = "hansard.cluster.v1";
+    fn full_name() -> ::prost::alloc::string::String {
+        "hansard.cluster.v1.AddShards".into()
+    }
+    fn type_url() -> ::prost::alloc::string::String {
+        "/hansard.cluster.v1.AddShards".into()
+    }
+}
+/// A shard's new weight.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct SetShardWeight {
+    /// The shard's id or name.
+    #[prost(string, tag = "1")]
+    pub shard: ::prost::alloc::string::String,
+    /// The weight.
+    #[prost(uint32, tag = "2")]
+    pub weight: u32,
+}
+impl ::prost::Name for SetShardWeight {
+    const NAME: &'static str = "SetShardWeight";
+    const PACKAGE: &'static str = "hansard.cluster.v1";
+    fn full_name() -> ::prost::alloc::string::String {
+        "hansard.cluster.v1.SetShardWeight".into()
+    }
+    fn type_url() -> ::prost::alloc::string::String {
+        "/hansard.cluster.v1.SetShardWeight".into()
     }
 }
 /// A token to revoke.
@@ -6589,6 +6721,18 @@ pub struct Status {
     /// The failed links, as reported by each node that the answering node reaches.
     #[prost(message, repeated, tag = "22")]
     pub failed_links: ::prost::alloc::vec::Vec<super::super::v1::FailedLink>,
+    /// The added shards that are not open yet.
+    #[prost(message, repeated, tag = "60")]
+    pub forming: ::prost::alloc::vec::Vec<super::super::v1::FormingShard>,
+    /// Human-readable reasons to add shards.
+    #[prost(string, repeated, tag = "61")]
+    pub shard_advice: ::prost::alloc::vec::Vec<::prost::alloc::string::String>,
+    /// True if a shard was added, even if it is not open yet.
+    #[prost(bool, tag = "62")]
+    pub has_added_shards: bool,
+    /// Describes the routers and workers that are connected to this node and do not support added shards.
+    #[prost(string, repeated, tag = "63")]
+    pub older_peers: ::prost::alloc::vec::Vec<::prost::alloc::string::String>,
 }
 impl ::prost::Name for Status {
     const NAME: &'static str = "Status";
@@ -6705,6 +6849,9 @@ pub struct NodeStatus {
     /// For an unreachable node, the time of last contact in microseconds UTC; 0 if unknown.
     #[prost(int64, tag = "10")]
     pub last_heard_us: i64,
+    /// A human-readable description of what blocks the node's decommissioning. Empty if nothing does.
+    #[prost(string, tag = "60")]
+    pub waits_for: ::prost::alloc::string::String,
 }
 impl ::prost::Name for NodeStatus {
     const NAME: &'static str = "NodeStatus";
@@ -6773,6 +6920,12 @@ pub struct ShardStatus {
     /// The shard's size and growth, if requested and the shard is on this node.
     #[prost(message, optional, tag = "20")]
     pub measures: ::core::option::Option<ShardMeasures>,
+    /// The shard's share of new rooms and users. Absent for `meta`.
+    #[prost(uint32, optional, tag = "60")]
+    pub weight: ::core::option::Option<u32>,
+    /// The only sites that may store the shard's content. Empty if the shard is not confined.
+    #[prost(string, repeated, tag = "61")]
+    pub confined: ::prost::alloc::vec::Vec<::prost::alloc::string::String>,
 }
 impl ::prost::Name for ShardStatus {
     const NAME: &'static str = "ShardStatus";
@@ -7089,6 +7242,9 @@ pub struct Signal {
     /// If set, the signal's entire content. The other fields then repeat as much of it as releases up to 0.2 understand.
     #[prost(message, optional, tag = "26")]
     pub own: ::core::option::Option<OwnNews>,
+    /// Set if `own` is from before the router's declaration of its user arrived.
+    #[prost(message, optional, tag = "27")]
+    pub late: ::core::option::Option<LateUpdate>,
 }
 impl ::prost::Name for Signal {
     const NAME: &'static str = "Signal";
@@ -7098,6 +7254,26 @@ impl ::prost::Name for Signal {
     }
     fn type_url() -> ::prost::alloc::string::String {
         "/hansard.cluster.v1.Signal".into()
+    }
+}
+/// Describes an update that a node sends late, because a session may have missed it.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct LateUpdate {
+    /// How long ago the node had the update, in microseconds. Sessions that are younger do not need it.
+    #[prost(uint64, tag = "1")]
+    pub age_us: u64,
+    /// True for a change to a room list, which only sessions that have called `SyncRooms` receive.
+    #[prost(bool, tag = "2")]
+    pub room_list: bool,
+}
+impl ::prost::Name for LateUpdate {
+    const NAME: &'static str = "LateUpdate";
+    const PACKAGE: &'static str = "hansard.cluster.v1";
+    fn full_name() -> ::prost::alloc::string::String {
+        "hansard.cluster.v1.LateUpdate".into()
+    }
+    fn type_url() -> ::prost::alloc::string::String {
+        "/hansard.cluster.v1.LateUpdate".into()
     }
 }
 /// An update of a router's routing and revocation state. Each part that is present replaces the previous value, except
@@ -7119,7 +7295,7 @@ pub struct Directory {
     #[prost(message, repeated, tag = "4")]
     pub leaders: ::prost::alloc::vec::Vec<Leader>,
     /// The revocations since the last message. A link's first messages, up to the first revision, carry all that are still
-    /// relevant.
+    /// relevant, or at least those after `revocations_after`.
     #[prost(message, repeated, tag = "5")]
     pub revoked: ::prost::alloc::vec::Vec<Revocation>,
     /// The gRPC addresses of the routers linked to the sender, for use as alternates.
@@ -7254,6 +7430,12 @@ pub struct ShardPlace {
     /// The number of forced failovers of the shard. Each one changes how new room ids are derived.
     #[prost(uint64, tag = "95")]
     pub rescues: u64,
+    /// The shard's share of new rooms and users. Absent from releases up to 0.3, whose shards all have the default.
+    #[prost(uint32, optional, tag = "6")]
+    pub weight: ::core::option::Option<u32>,
+    /// The only sites that may store the shard's content. Empty if the shard is not confined.
+    #[prost(string, repeated, tag = "7")]
+    pub confined: ::prost::alloc::vec::Vec<::prost::alloc::string::String>,
 }
 impl ::prost::Name for ShardPlace {
     const NAME: &'static str = "ShardPlace";
@@ -8592,7 +8774,11 @@ impl ::prost::Name for Subscriber {
 }
 /// See ListReplicas.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
-pub struct ListReplicasRequest {}
+pub struct ListReplicasRequest {
+    /// True if the caller supports added shards. Once the cluster has any, other callers are refused.
+    #[prost(bool, tag = "1")]
+    pub supports_added_shards: bool,
+}
 impl ::prost::Name for ListReplicasRequest {
     const NAME: &'static str = "ListReplicasRequest";
     const PACKAGE: &'static str = "hansard.cluster.v1";
@@ -8612,7 +8798,7 @@ pub struct ListReplicasResponse {
     /// All nodes that are not decommissioned.
     #[prost(message, repeated, tag = "2")]
     pub nodes: ::prost::alloc::vec::Vec<NodeInfo>,
-    /// All shards, `meta` first.
+    /// All open shards: `meta` first, and then by ordinal.
     #[prost(message, repeated, tag = "3")]
     pub shards: ::prost::alloc::vec::Vec<ShardReplicas>,
     /// True if the cluster has offices whose replicas track their staleness, so that search results can be read locally.
@@ -8648,6 +8834,15 @@ pub struct ShardReplicas {
     /// The additional nodes that have a non-voting replica.
     #[prost(uint64, repeated, tag = "20")]
     pub observers: ::prost::alloc::vec::Vec<u64>,
+    /// True if the shard was added after the cluster was created.
+    #[prost(bool, tag = "21")]
+    pub added: bool,
+    /// The sites to which the shard is confined. Empty if it is not confined.
+    #[prost(string, repeated, tag = "30")]
+    pub confined: ::prost::alloc::vec::Vec<::prost::alloc::string::String>,
+    /// True if the caller may not read the shard's content, because its certificate names none of those sites.
+    #[prost(bool, tag = "31")]
+    pub withheld: bool,
 }
 impl ::prost::Name for ShardReplicas {
     const NAME: &'static str = "ShardReplicas";
@@ -8668,6 +8863,10 @@ pub struct FollowRecordRequest {
     /// The first index to return. It may equal the audit log's size.
     #[prost(uint64, tag = "2")]
     pub from: u64,
+    /// If the shard is confined to other sites than the caller's, returns its entries as if their content had been erased,
+    /// instead of refusing.
+    #[prost(bool, tag = "30")]
+    pub without_content: bool,
 }
 impl ::prost::Name for FollowRecordRequest {
     const NAME: &'static str = "FollowRecordRequest";
@@ -9497,6 +9696,10 @@ pub struct AnswerSearchesRequest {
     /// The id of the query being answered; 0 for a progress report.
     #[prost(uint64, tag = "4")]
     pub id: u64,
+    /// The shards in the worker's index. Set in the first message, and whenever they change. Workers up to release 0.3
+    /// never set it, and index all shards.
+    #[prost(message, optional, tag = "7")]
+    pub indexed: ::core::option::Option<IndexedShards>,
     /// The outcome.
     #[prost(oneof = "answer_searches_request::Answer", tags = "5, 6")]
     pub answer: ::core::option::Option<answer_searches_request::Answer>,
@@ -9524,6 +9727,23 @@ impl ::prost::Name for AnswerSearchesRequest {
         "/hansard.cluster.v1.AnswerSearchesRequest".into()
     }
 }
+/// The shards that a search worker indexes.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct IndexedShards {
+    /// The shards' ids, 16 bytes each.
+    #[prost(bytes = "bytes", repeated, tag = "1")]
+    pub shards: ::prost::alloc::vec::Vec<::prost::bytes::Bytes>,
+}
+impl ::prost::Name for IndexedShards {
+    const NAME: &'static str = "IndexedShards";
+    const PACKAGE: &'static str = "hansard.cluster.v1";
+    fn full_name() -> ::prost::alloc::string::String {
+        "hansard.cluster.v1.IndexedShards".into()
+    }
+    fn type_url() -> ::prost::alloc::string::String {
+        "/hansard.cluster.v1.IndexedShards".into()
+    }
+}
 /// See AnswerSearches.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct AnswerSearchesResponse {
@@ -9539,6 +9759,9 @@ pub struct AnswerSearchesResponse {
     /// The time until the caller's deadline, in milliseconds.
     #[prost(uint32, tag = "4")]
     pub deadline_ms: u32,
+    /// The shards to search, 16 bytes each. Nodes up to release 0.3 leave it empty, and expect results from all shards.
+    #[prost(bytes = "bytes", repeated, tag = "5")]
+    pub shards: ::prost::alloc::vec::Vec<::prost::bytes::Bytes>,
     /// Set for an auditor's search, which is limited to the auditor's scopes.
     #[prost(message, optional, tag = "70")]
     pub looking: ::core::option::Option<Looking>,
@@ -12063,6 +12286,52 @@ impl ::prost::Name for ReleaseShardsResponse {
         "/hansard.cluster.v1.ReleaseShardsResponse".into()
     }
 }
+/// See ReadPosition.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct ReadPositionRequest {
+    /// The shard's id, 16 bytes.
+    #[prost(bytes = "bytes", tag = "1")]
+    pub shard: ::prost::bytes::Bytes,
+}
+impl ::prost::Name for ReadPositionRequest {
+    const NAME: &'static str = "ReadPositionRequest";
+    const PACKAGE: &'static str = "hansard.cluster.v1";
+    fn full_name() -> ::prost::alloc::string::String {
+        "hansard.cluster.v1.ReadPositionRequest".into()
+    }
+    fn type_url() -> ::prost::alloc::string::String {
+        "/hansard.cluster.v1.ReadPositionRequest".into()
+    }
+}
+/// See ReadPosition.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct ReadPositionResponse {
+    /// The term of the last applied Raft log entry.
+    #[prost(uint64, tag = "1")]
+    pub term: u64,
+    /// The index of the last applied Raft log entry.
+    #[prost(uint64, tag = "2")]
+    pub index: u64,
+    /// The number of audit log entries. The shard keeps running, so it may differ slightly from the number at `index`.
+    #[prost(uint64, tag = "3")]
+    pub record_size: u64,
+    /// The node's time in microseconds UTC. No entry up to `index` is later.
+    #[prost(int64, tag = "4")]
+    pub now_us: i64,
+    /// The active feature level.
+    #[prost(uint64, tag = "5")]
+    pub level: u64,
+}
+impl ::prost::Name for ReadPositionResponse {
+    const NAME: &'static str = "ReadPositionResponse";
+    const PACKAGE: &'static str = "hansard.cluster.v1";
+    fn full_name() -> ::prost::alloc::string::String {
+        "hansard.cluster.v1.ReadPositionResponse".into()
+    }
+    fn type_url() -> ::prost::alloc::string::String {
+        "/hansard.cluster.v1.ReadPositionResponse".into()
+    }
+}
 /// See ReadRows.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct ReadRowsRequest {
@@ -12306,6 +12575,34 @@ pub mod backup_service_client {
                 );
             self.inner.unary(req, path, codec).await
         }
+        /// Returns a position that includes every change that a shard has acknowledged, without pausing it. Only the shard's
+        /// leader responds. Since release 0.4.
+        pub async fn read_position(
+            &mut self,
+            request: impl tonic::IntoRequest<super::ReadPositionRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::ReadPositionResponse>,
+            tonic::Status,
+        > {
+            self.inner
+                .ready()
+                .await
+                .map_err(|e| {
+                    tonic::Status::unknown(
+                        format!("Service was not ready: {}", e.into()),
+                    )
+                })?;
+            let codec = tonic_prost::ProstCodec::default();
+            let path = http::uri::PathAndQuery::from_static(
+                "/hansard.cluster.v1.BackupService/ReadPosition",
+            );
+            let mut req = request.into_request();
+            req.extensions_mut()
+                .insert(
+                    GrpcMethod::new("hansard.cluster.v1.BackupService", "ReadPosition"),
+                );
+            self.inner.unary(req, path, codec).await
+        }
         /// Streams a shard's applied rows, in the chunk format of snapshots.
         pub async fn read_rows(
             &mut self,
@@ -12417,6 +12714,15 @@ pub mod backup_service_server {
             request: tonic::Request<super::ReleaseShardsRequest>,
         ) -> std::result::Result<
             tonic::Response<super::ReleaseShardsResponse>,
+            tonic::Status,
+        >;
+        /// Returns a position that includes every change that a shard has acknowledged, without pausing it. Only the shard's
+        /// leader responds. Since release 0.4.
+        async fn read_position(
+            &self,
+            request: tonic::Request<super::ReadPositionRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::ReadPositionResponse>,
             tonic::Status,
         >;
         /// Server streaming response type for the ReadRows method.
@@ -12603,6 +12909,51 @@ pub mod backup_service_server {
                     let inner = self.inner.clone();
                     let fut = async move {
                         let method = ReleaseShardsSvc(inner);
+                        let codec = tonic_prost::ProstCodec::default();
+                        let mut grpc = tonic::server::Grpc::new(codec)
+                            .apply_compression_config(
+                                accept_compression_encodings,
+                                send_compression_encodings,
+                            )
+                            .apply_max_message_size_config(
+                                max_decoding_message_size,
+                                max_encoding_message_size,
+                            );
+                        let res = grpc.unary(method, req).await;
+                        Ok(res)
+                    };
+                    Box::pin(fut)
+                }
+                "/hansard.cluster.v1.BackupService/ReadPosition" => {
+                    #[allow(non_camel_case_types)]
+                    struct ReadPositionSvc<T: BackupService>(pub Arc<T>);
+                    impl<
+                        T: BackupService,
+                    > tonic::server::UnaryService<super::ReadPositionRequest>
+                    for ReadPositionSvc<T> {
+                        type Response = super::ReadPositionResponse;
+                        type Future = BoxFuture<
+                            tonic::Response<Self::Response>,
+                            tonic::Status,
+                        >;
+                        fn call(
+                            &mut self,
+                            request: tonic::Request<super::ReadPositionRequest>,
+                        ) -> Self::Future {
+                            let inner = Arc::clone(&self.0);
+                            let fut = async move {
+                                <T as BackupService>::read_position(&inner, request).await
+                            };
+                            Box::pin(fut)
+                        }
+                    }
+                    let accept_compression_encodings = self.accept_compression_encodings;
+                    let send_compression_encodings = self.send_compression_encodings;
+                    let max_decoding_message_size = self.max_decoding_message_size;
+                    let max_encoding_message_size = self.max_encoding_message_size;
+                    let inner = self.inner.clone();
+                    let fut = async move {
+                        let method = ReadPositionSvc(inner);
                         let codec = tonic_prost::ProstCodec::default();
                         let mut grpc = tonic::server::Grpc::new(codec)
                             .apply_compression_config(

@@ -1966,6 +1966,9 @@ pub struct Room {
     /// True if only owners can post. See RestrictPosting.
     #[prost(bool, tag = "52")]
     pub posting_restricted: bool,
+    /// The only sites at which the room's content is stored. Empty if its shard is not confined.
+    #[prost(string, repeated, tag = "53")]
+    pub confined: ::prost::alloc::vec::Vec<::prost::alloc::string::String>,
 }
 impl ::prost::Name for Room {
     const NAME: &'static str = "Room";
@@ -23873,6 +23876,9 @@ pub struct Node {
     /// For an unreachable node, the responding node's last contact with it. Absent if unknown.
     #[prost(message, optional, tag = "14")]
     pub last_heard: ::core::option::Option<::prost_types::Timestamp>,
+    /// A human-readable description of what blocks the node's decommissioning. Empty if nothing does.
+    #[prost(string, tag = "15")]
+    pub waits_for: ::prost::alloc::string::String,
 }
 impl ::prost::Name for Node {
     const NAME: &'static str = "Node";
@@ -23933,6 +23939,13 @@ pub struct Shard {
     /// The nodes that keep a permanent non-voting replica. They are also listed in `learners`.
     #[prost(uint64, repeated, tag = "15")]
     pub observers: ::prost::alloc::vec::Vec<u64>,
+    /// The shard's share of new rooms and users, relative to the other shards that could receive them. Absent for `meta`,
+    /// and in the status of releases up to 0.3.
+    #[prost(uint32, optional, tag = "16")]
+    pub weight: ::core::option::Option<u32>,
+    /// The only sites that may store the shard's content. Empty if the shard is not confined.
+    #[prost(string, repeated, tag = "17")]
+    pub confined: ::prost::alloc::vec::Vec<::prost::alloc::string::String>,
 }
 impl ::prost::Name for Shard {
     const NAME: &'static str = "Shard";
@@ -23942,6 +23955,32 @@ impl ::prost::Name for Shard {
     }
     fn type_url() -> ::prost::alloc::string::String {
         "/hansard.v1.Shard".into()
+    }
+}
+/// A shard that was added and is not open yet. It has no rooms or users, and gets its name when it opens.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct FormingShard {
+    /// The site of the home office. Empty if the shard is spread over the sites.
+    #[prost(string, tag = "1")]
+    pub home: ::prost::alloc::string::String,
+    /// The only sites that may store the shard's content. Empty if the shard is not confined.
+    #[prost(string, repeated, tag = "2")]
+    pub confined: ::prost::alloc::vec::Vec<::prost::alloc::string::String>,
+    /// The node ids of the voters. Empty until the shard is placed.
+    #[prost(uint64, repeated, tag = "3")]
+    pub voters: ::prost::alloc::vec::Vec<u64>,
+    /// A human-readable description of what prevents the shard's placement. Empty if nothing does.
+    #[prost(string, tag = "4")]
+    pub waits_for: ::prost::alloc::string::String,
+}
+impl ::prost::Name for FormingShard {
+    const NAME: &'static str = "FormingShard";
+    const PACKAGE: &'static str = "hansard.v1";
+    fn full_name() -> ::prost::alloc::string::String {
+        "hansard.v1.FormingShard".into()
+    }
+    fn type_url() -> ::prost::alloc::string::String {
+        "/hansard.v1.FormingShard".into()
     }
 }
 /// A shard's replica.
@@ -24025,6 +24064,12 @@ pub struct GetClusterStatusResponse {
     /// The failed links, as reported by each node that the answering node reaches.
     #[prost(message, repeated, tag = "22")]
     pub failed_links: ::prost::alloc::vec::Vec<FailedLink>,
+    /// Human-readable reasons to add shards, shown only to operators. Empty if the cluster has enough shards.
+    #[prost(string, repeated, tag = "23")]
+    pub shard_advice: ::prost::alloc::vec::Vec<::prost::alloc::string::String>,
+    /// The added shards that are not open yet. `shards` lists only open shards.
+    #[prost(message, repeated, tag = "24")]
+    pub forming: ::prost::alloc::vec::Vec<FormingShard>,
 }
 impl ::prost::Name for GetClusterStatusResponse {
     const NAME: &'static str = "GetClusterStatusResponse";
@@ -24260,6 +24305,82 @@ impl ::prost::Name for RebalanceShardResponse {
     }
     fn type_url() -> ::prost::alloc::string::String {
         "/hansard.v1.RebalanceShardResponse".into()
+    }
+}
+/// See AddShards.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct AddShardsRequest {
+    /// The idempotency key. Reuse it for every retry.
+    #[prost(string, tag = "1")]
+    pub request_id: ::prost::alloc::string::String,
+    /// The number of shards to add; at least 1.
+    #[prost(uint32, tag = "2")]
+    pub count: u32,
+    /// The site of the shards' home office. If empty, their voters are spread over the sites.
+    #[prost(string, tag = "3")]
+    pub office: ::prost::alloc::string::String,
+    /// The only sites that may store the shards' content. This cannot be changed later. If empty, the shards are not
+    /// confined.
+    #[prost(string, repeated, tag = "4")]
+    pub confined: ::prost::alloc::vec::Vec<::prost::alloc::string::String>,
+}
+impl ::prost::Name for AddShardsRequest {
+    const NAME: &'static str = "AddShardsRequest";
+    const PACKAGE: &'static str = "hansard.v1";
+    fn full_name() -> ::prost::alloc::string::String {
+        "hansard.v1.AddShardsRequest".into()
+    }
+    fn type_url() -> ::prost::alloc::string::String {
+        "/hansard.v1.AddShardsRequest".into()
+    }
+}
+/// See AddShards.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct AddShardsResponse {}
+impl ::prost::Name for AddShardsResponse {
+    const NAME: &'static str = "AddShardsResponse";
+    const PACKAGE: &'static str = "hansard.v1";
+    fn full_name() -> ::prost::alloc::string::String {
+        "hansard.v1.AddShardsResponse".into()
+    }
+    fn type_url() -> ::prost::alloc::string::String {
+        "/hansard.v1.AddShardsResponse".into()
+    }
+}
+/// See SetShardWeight.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct SetShardWeightRequest {
+    /// The idempotency key. Reuse it for every retry.
+    #[prost(string, tag = "1")]
+    pub request_id: ::prost::alloc::string::String,
+    /// The shard's id or name.
+    #[prost(string, tag = "2")]
+    pub shard: ::prost::alloc::string::String,
+    /// The new weight. Required. With 0, the shard keeps its rooms and users, and receives no new ones.
+    #[prost(uint32, optional, tag = "3")]
+    pub weight: ::core::option::Option<u32>,
+}
+impl ::prost::Name for SetShardWeightRequest {
+    const NAME: &'static str = "SetShardWeightRequest";
+    const PACKAGE: &'static str = "hansard.v1";
+    fn full_name() -> ::prost::alloc::string::String {
+        "hansard.v1.SetShardWeightRequest".into()
+    }
+    fn type_url() -> ::prost::alloc::string::String {
+        "/hansard.v1.SetShardWeightRequest".into()
+    }
+}
+/// See SetShardWeight.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct SetShardWeightResponse {}
+impl ::prost::Name for SetShardWeightResponse {
+    const NAME: &'static str = "SetShardWeightResponse";
+    const PACKAGE: &'static str = "hansard.v1";
+    fn full_name() -> ::prost::alloc::string::String {
+        "hansard.v1.SetShardWeightResponse".into()
+    }
+    fn type_url() -> ::prost::alloc::string::String {
+        "/hansard.v1.SetShardWeightResponse".into()
     }
 }
 /// See SetOffice.
@@ -25017,6 +25138,57 @@ pub mod cluster_service_client {
                 .insert(GrpcMethod::new("hansard.v1.ClusterService", "RebalanceShard"));
             self.inner.unary(req, path, codec).await
         }
+        /// For operators: adds empty shards, which receive new rooms and users once they are open. Shards cannot be removed.
+        /// Returns once the request is recorded. Use GetClusterStatus to track progress. Requires feature level 4.
+        pub async fn add_shards(
+            &mut self,
+            request: impl tonic::IntoRequest<super::AddShardsRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::AddShardsResponse>,
+            tonic::Status,
+        > {
+            self.inner
+                .ready()
+                .await
+                .map_err(|e| {
+                    tonic::Status::unknown(
+                        format!("Service was not ready: {}", e.into()),
+                    )
+                })?;
+            let codec = tonic_prost::ProstCodec::default();
+            let path = http::uri::PathAndQuery::from_static(
+                "/hansard.v1.ClusterService/AddShards",
+            );
+            let mut req = request.into_request();
+            req.extensions_mut()
+                .insert(GrpcMethod::new("hansard.v1.ClusterService", "AddShards"));
+            self.inner.unary(req, path, codec).await
+        }
+        /// For operators: sets a shard's share of new rooms and users. Requires feature level 4.
+        pub async fn set_shard_weight(
+            &mut self,
+            request: impl tonic::IntoRequest<super::SetShardWeightRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::SetShardWeightResponse>,
+            tonic::Status,
+        > {
+            self.inner
+                .ready()
+                .await
+                .map_err(|e| {
+                    tonic::Status::unknown(
+                        format!("Service was not ready: {}", e.into()),
+                    )
+                })?;
+            let codec = tonic_prost::ProstCodec::default();
+            let path = http::uri::PathAndQuery::from_static(
+                "/hansard.v1.ClusterService/SetShardWeight",
+            );
+            let mut req = request.into_request();
+            req.extensions_mut()
+                .insert(GrpcMethod::new("hansard.v1.ClusterService", "SetShardWeight"));
+            self.inner.unary(req, path, codec).await
+        }
         /// For operators: requests that an office's entire configuration be replaced. A second operator must approve with
         /// AccountService.ConfirmAct.
         pub async fn set_office(
@@ -25317,6 +25489,23 @@ pub mod cluster_service_server {
             request: tonic::Request<super::RebalanceShardRequest>,
         ) -> std::result::Result<
             tonic::Response<super::RebalanceShardResponse>,
+            tonic::Status,
+        >;
+        /// For operators: adds empty shards, which receive new rooms and users once they are open. Shards cannot be removed.
+        /// Returns once the request is recorded. Use GetClusterStatus to track progress. Requires feature level 4.
+        async fn add_shards(
+            &self,
+            request: tonic::Request<super::AddShardsRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::AddShardsResponse>,
+            tonic::Status,
+        >;
+        /// For operators: sets a shard's share of new rooms and users. Requires feature level 4.
+        async fn set_shard_weight(
+            &self,
+            request: tonic::Request<super::SetShardWeightRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::SetShardWeightResponse>,
             tonic::Status,
         >;
         /// For operators: requests that an office's entire configuration be replaced. A second operator must approve with
@@ -25737,6 +25926,97 @@ pub mod cluster_service_server {
                     let inner = self.inner.clone();
                     let fut = async move {
                         let method = RebalanceShardSvc(inner);
+                        let codec = tonic_prost::ProstCodec::default();
+                        let mut grpc = tonic::server::Grpc::new(codec)
+                            .apply_compression_config(
+                                accept_compression_encodings,
+                                send_compression_encodings,
+                            )
+                            .apply_max_message_size_config(
+                                max_decoding_message_size,
+                                max_encoding_message_size,
+                            );
+                        let res = grpc.unary(method, req).await;
+                        Ok(res)
+                    };
+                    Box::pin(fut)
+                }
+                "/hansard.v1.ClusterService/AddShards" => {
+                    #[allow(non_camel_case_types)]
+                    struct AddShardsSvc<T: ClusterService>(pub Arc<T>);
+                    impl<
+                        T: ClusterService,
+                    > tonic::server::UnaryService<super::AddShardsRequest>
+                    for AddShardsSvc<T> {
+                        type Response = super::AddShardsResponse;
+                        type Future = BoxFuture<
+                            tonic::Response<Self::Response>,
+                            tonic::Status,
+                        >;
+                        fn call(
+                            &mut self,
+                            request: tonic::Request<super::AddShardsRequest>,
+                        ) -> Self::Future {
+                            let inner = Arc::clone(&self.0);
+                            let fut = async move {
+                                <T as ClusterService>::add_shards(&inner, request).await
+                            };
+                            Box::pin(fut)
+                        }
+                    }
+                    let accept_compression_encodings = self.accept_compression_encodings;
+                    let send_compression_encodings = self.send_compression_encodings;
+                    let max_decoding_message_size = self.max_decoding_message_size;
+                    let max_encoding_message_size = self.max_encoding_message_size;
+                    let inner = self.inner.clone();
+                    let fut = async move {
+                        let method = AddShardsSvc(inner);
+                        let codec = tonic_prost::ProstCodec::default();
+                        let mut grpc = tonic::server::Grpc::new(codec)
+                            .apply_compression_config(
+                                accept_compression_encodings,
+                                send_compression_encodings,
+                            )
+                            .apply_max_message_size_config(
+                                max_decoding_message_size,
+                                max_encoding_message_size,
+                            );
+                        let res = grpc.unary(method, req).await;
+                        Ok(res)
+                    };
+                    Box::pin(fut)
+                }
+                "/hansard.v1.ClusterService/SetShardWeight" => {
+                    #[allow(non_camel_case_types)]
+                    struct SetShardWeightSvc<T: ClusterService>(pub Arc<T>);
+                    impl<
+                        T: ClusterService,
+                    > tonic::server::UnaryService<super::SetShardWeightRequest>
+                    for SetShardWeightSvc<T> {
+                        type Response = super::SetShardWeightResponse;
+                        type Future = BoxFuture<
+                            tonic::Response<Self::Response>,
+                            tonic::Status,
+                        >;
+                        fn call(
+                            &mut self,
+                            request: tonic::Request<super::SetShardWeightRequest>,
+                        ) -> Self::Future {
+                            let inner = Arc::clone(&self.0);
+                            let fut = async move {
+                                <T as ClusterService>::set_shard_weight(&inner, request)
+                                    .await
+                            };
+                            Box::pin(fut)
+                        }
+                    }
+                    let accept_compression_encodings = self.accept_compression_encodings;
+                    let send_compression_encodings = self.send_compression_encodings;
+                    let max_decoding_message_size = self.max_decoding_message_size;
+                    let max_encoding_message_size = self.max_encoding_message_size;
+                    let inner = self.inner.clone();
+                    let fut = async move {
+                        let method = SetShardWeightSvc(inner);
                         let codec = tonic_prost::ProstCodec::default();
                         let mut grpc = tonic::server::Grpc::new(codec)
                             .apply_compression_config(

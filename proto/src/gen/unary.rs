@@ -603,6 +603,14 @@ impl Unary for v1::RebalanceShardRequest {
     type Response = v1::RebalanceShardResponse;
     const PATH: &'static str = "hansard.v1.ClusterService/RebalanceShard";
 }
+impl Unary for v1::AddShardsRequest {
+    type Response = v1::AddShardsResponse;
+    const PATH: &'static str = "hansard.v1.ClusterService/AddShards";
+}
+impl Unary for v1::SetShardWeightRequest {
+    type Response = v1::SetShardWeightResponse;
+    const PATH: &'static str = "hansard.v1.ClusterService/SetShardWeight";
+}
 impl Unary for v1::SetOfficeRequest {
     type Response = v1::SetOfficeResponse;
     const PATH: &'static str = "hansard.v1.ClusterService/SetOffice";

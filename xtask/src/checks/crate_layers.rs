@@ -100,7 +100,7 @@ const RESERVED: [(&str, &[&str], &str); 3] = [
 
 /// The only third-party dependencies allowed in the pure crates. Workspace dependencies are checked by `LAYERS`.
 const PURE: [(&str, &[&str]); 2] =
-    [("domain", &["bytes", "hmac", "sha2", "thiserror"]), ("policy", &["serde", "thiserror", "toml"])];
+    [("domain", &["bytes", "hmac", "rpds", "sha2", "thiserror"]), ("policy", &["serde", "thiserror", "toml"])];
 
 /// Checks every crate's manifest. Dev-dependencies may include more third-party crates, but must also respect the
 /// layers.

@@ -1,1 +1,0 @@
-import{Sn as e}from"./common-BKXCDa-s.js";var t=t=>e(t).replace(/(^|[ -])\p{Ll}/gu,e=>e.toUpperCase());export{t};

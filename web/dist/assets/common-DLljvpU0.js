@@ -1,0 +1,1 @@
+import{Sn as e}from"./common-BvGPDWI1.js";var t=t=>e(t).replace(/(^|[ -])\p{Ll}/gu,e=>e.toUpperCase());export{t};
