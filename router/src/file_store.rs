@@ -62,7 +62,8 @@ impl Store {
             (TransferSlots::new(MAX_UPLOADS), TransferSlots::new(MAX_DOWNLOADS), Shares::new(1));
         let stores = Stores::open(location, &config.site_files)?;
         // Probe the stores now. Uploads would find a failure too, but an operator should learn of it at startup.
-        for probed in stores.all().into_iter().cloned() {
+        for files in stores.all() {
+            let probed = files.clone();
             #[expect(clippy::disallowed_methods, reason = "tries the store once")]
             tokio::spawn(async move {
                 if let Err(error) = probed.check_conditional_writes().await {

@@ -178,7 +178,7 @@ pub(crate) async fn build(
     let threads = tokio::runtime::Handle::current().metrics().num_workers();
     let hubs = Hubs::new(config.rings_bytes, config.capacity.presence_followers, threads);
     let ldap = Ldap::new(&config.sign_in.ldap);
-    let store = Store::open(&config)?;
+    let store = Store::open(config)?;
     let sessions = Arc::new(Sessions::new(config.rates, config.message_rates));
     let hubs = Arc::new(hubs.with_interest(sessions.interest.clone()));
     let refusals = Arc::new(Refusals::new(clock.clone(), entropy.clone(), metrics.clone()));

@@ -34,6 +34,7 @@ async fn confined_room_reaches_no_disk_at_another_site() {
     let confined = create_room_from_abroad(&cluster);
     files_stay_in_the_site_store(&cluster, &confined).await;
     only_workers_inside_read_content(&cluster, &confined).await;
+    crate::evidence_growth::evidence_respects_confinement(&cluster, MARKER);
     replica_cannot_move_outside(&cluster, &confined);
     node_without_an_office_gets_no_entries(&cluster, &confined).await;
 
