@@ -108,7 +108,8 @@ async fn ten_thousand_bad_follows_do_not_affect_other_users(over: Over) {
     let cluster = shared();
     let mut alice = Person::connect(cluster, over, 0, "alice").await;
     let room = alice.create_room("crowd", Visibility::Public).await.id;
-    let mut greedy = Person::connect(cluster, over, 0, "bob").await;
+    // Other tests cause read marks for the shared users, which their sessions would receive.
+    let mut greedy = Person::connect(cluster, over, 0, "greedy").await;
     for n in 0..10_000u32 {
         greedy.conn.send(Up::Follow(Follow { room: format!("{n:032x}"), ..Default::default() })).await;
         if n % 1_000 == 0 {
