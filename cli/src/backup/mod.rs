@@ -200,7 +200,7 @@ async fn create(args: CreateArgs) -> Result<Exit> {
         print::line(&format!("{id} contains all changes acknowledged up to {until}"))?;
     } else {
         print::line(&format!(
-            "{id} contains only some of the shards, up to {until}; see `hansard backup list` for complete backups"
+            "{id} contains this process's shards, up to {until}; `hansard backup list` shows the complete backups"
         ))?;
     }
     if let Some(keep) = args.keep {
@@ -247,8 +247,8 @@ async fn restore(args: RestoreArgs) -> Result<Exit> {
 fn print_remaining_nodes(plan: &RestorePlan, config: &NodeConfig) -> Result<()> {
     let others: Vec<&str> = plan.nodes.iter().map(|node| &*node.name).filter(|name| *name != config.name).collect();
     print::line(&format!(
-        "{} has its share of cluster {}. The cluster is incomplete until the same plan is restored on {}. Then start \
-         all nodes, and restart all routers.",
+        "{} has its share of cluster {}. Restore the same plan on {}, unless you already have. Then start all nodes, \
+         and restart all routers.",
         config.name,
         plan.cluster,
         others.join(", ")

@@ -200,7 +200,7 @@ refusals! {
     TooManySaved = 135, "TOO_MANY_SAVED", ResourceExhausted, "you have reached the limit of 200 saved messages in this room: remove one first";
     TooFewNodes = 140, "TOO_FEW_NODES", FailedPrecondition, "too few active nodes: an office needs one (two for shards of the form `near`, three for `inside`), and its shards need one more at another site; see `hansard cluster status`";
     TooFewShards = 141, "TOO_FEW_SHARDS", FailedPrecondition, "at least one shard must remain company-wide, without a home office: request fewer shards, or take some from another office (`hansard cluster offices`)";
-    OfficeUnknown = 142, "OFFICE_UNKNOWN", NotFound, "the office does not exist or has no shards: see `hansard cluster offices`";
+    OfficeUnknown = 142, "OFFICE_UNKNOWN", NotFound, "the office is not configured or has no shards: see `hansard cluster offices` and `hansard cluster office set`";
     /// The DM's id was derived by a router of an earlier release, which does not know about offices.
     RouterTooOld = 143, "ROUTER_TOO_OLD", FailedPrecondition, "this router's release does not support offices: use another router, and ask an operator to upgrade this one";
     TooManyShards = 144, "TOO_MANY_SHARDS", ResourceExhausted, "a cluster can have at most 1,024 shards, and 256 voters per active node: add fewer shards, or add nodes first";

@@ -7,7 +7,7 @@ use crate::meta::compliance::policy::{CoverageGap, reviewers};
 use crate::meta::model::policy::content::{ContentAction, ContentRule};
 use crate::meta::model::policy::{Policy, PolicySpec};
 
-/// Returns the users whose messages nobody could release, under a rule that holds messages for review.
+/// Returns the users whose messages no reviewer could release, under a rule that holds messages for review.
 fn unreviewed(world: &World) -> Vec<CoverageGap> {
     let words = vec!["falcon".to_owned()];
     let rule = ContentRule { name: "falcon".into(), words, action: ContentAction::Hold, ..ContentRule::default() };
