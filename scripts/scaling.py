@@ -32,6 +32,8 @@ INSTRUCTIONS = pathlib.Path(__file__).resolve().parents[1] / "tests" / "instruct
 MAX_SPREAD = 1.2
 MAX_BUSIEST = 1.3
 MAX_ACK_MS = 2000
+# A median ack latency above this means that messages queue, which makes each of them look cheaper.
+SATURATED_ACK_MS = 50
 # The exit status of a load that ran to its end, but found a violation.
 VIOLATION = 99
 
@@ -82,6 +84,8 @@ def work_rows(hansard: str) -> Iterator[Row]:
         load = f"--rooms {ROOMS_PER_SHARD * shards} --publishers {shards} --inflight 4 --rate {SHARD_RATE * shards}"
         times = f"--warmup 5 --seconds {SECONDS} --idle {max(SECONDS // 2, 1)}"
         reports.append(run_load(hansard, f"append {cluster} {load} {times}"))
+        if reports[-1]["ack_p50_ms"] > SATURATED_ACK_MS:
+            print(f"scaling: {nodes} nodes saturate this machine, so messages are batched; lower SHARD_RATE", file=sys.stderr)
 
     def column(key: str) -> list[float]:
         return [report[key] for report in reports]
@@ -103,7 +107,10 @@ def signal_row(hansard: str) -> Row:
 def instruction_row(figures: str) -> Row:
     """Uses the recorded counts, which `make instructions` compares with the code."""
     counts = dict(line.rsplit("\t", 1) for line in figures.splitlines() if "\t" in line)
-    values = [float(counts[f"meta commit: a new user, {revoked} revocations"]) for revoked in ("0", "1,000,000")]
+    names = [f"meta commit: a new user, {revoked} revocations" for revoked in ("0", "1,000,000")]
+    if not counts.keys() >= set(names):
+        sys.exit(f"scaling: {INSTRUCTIONS} lacks the counts for `meta`; run `make instructions WRITE=1`")
+    values = [float(counts[name]) for name in names]
     return flat_row("Instructions per `meta` commit, 0 / 1,000,000 revocations", values, 0)
 
 
@@ -117,9 +124,10 @@ def growth_rows(report: Report) -> Iterator[Row]:
 
 
 def rows(hansard: str) -> Iterator[Row]:
+    instructions = instruction_row(INSTRUCTIONS.read_text(encoding="utf-8"))
     yield from work_rows(hansard)
     yield signal_row(hansard)
-    yield instruction_row(INSTRUCTIONS.read_text(encoding="utf-8"))
+    yield instructions
     yield from growth_rows(run_load(hansard, GROWTH, may_violate=True))
 
 

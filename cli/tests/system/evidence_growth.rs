@@ -1,4 +1,4 @@
-//! Exports, witnesses and watchers continue when a cluster adds nodes and shards.
+//! Exports, witnesses and watchers continue when a cluster adds nodes and shards, including confined shards.
 
 use std::path::Path;
 use std::process::Command;
@@ -8,7 +8,7 @@ use hansard_domain::limits::SLOTS;
 use serde_json::Value;
 
 use crate::evidence::{audit, create_room, output_text, read_with_python, succeeds, verify, wait_for_signing_keys};
-use crate::harness::{Cluster, eventually};
+use crate::harness::{Cluster, eventually, hansard};
 use crate::record::worker;
 
 fn with_path(mut command: Command, flag: &str, path: &Path) -> Command {
@@ -90,5 +90,40 @@ async fn evidence_from_before_a_growth_verifies_the_grown_cluster() {
     for output in [verify(&resumed, &[]), read_with_python(&resumed)] {
         let text = output_text(&output);
         assert!(!output.status.success() && text.contains("missing") && text.contains(&shard), "{text}");
+    }
+}
+
+/// Checks a cluster with offices, in which `marker` occurs only in a shard that is confined to Boston and Denver.
+pub fn evidence_respects_confinement(cluster: &Cluster, marker: &str) {
+    let temporary = tempfile::tempdir().unwrap();
+    let [inside, outside, witnessed] = ["inside", "outside", "witnessed"].map(|name| temporary.path().join(name));
+    let worker_at = |site: &str, args: &[&str], folder: &Path| {
+        let mut command = hansard();
+        command.arg("worker").args(args).arg("--folder").arg(folder);
+        command.arg("--config").arg(cluster.data().join(format!("dev/worker-{site}.toml")));
+        command
+    };
+    let has_marker = |folder: &Path| {
+        let mut files = std::fs::read_dir(folder).unwrap().map(|entry| entry.unwrap().path());
+        files.any(|path| std::fs::read_to_string(path).is_ok_and(|text| text.contains(marker)))
+    };
+    let refused = worker_at("bangalore", &["export"], &outside).output().unwrap();
+    let why = output_text(&refused);
+    assert!(refused.status.code() == Some(3) && why.contains("confined to boston and denver"), "{why}");
+
+    succeeds(worker_at("bangalore", &["export", "--skip-confined"], &outside));
+    let mut export = with_path(worker_at("denver", &["export"], &inside), "--files", &cluster.data().join("files"));
+    export.arg(format!("--site-files=boston={}", cluster.data().join("files-boston").display()));
+    succeeds(export);
+    assert_eq!((has_marker(&inside), has_marker(&outside)), (true, false));
+    succeeds(worker_at("bangalore", &["witness", "--once"], &witnessed));
+    for (folder, verdict) in
+        [(&inside, "is complete and verified"), (&outside, "is a partial export: everything, without")]
+    {
+        let report = verify(folder, &[]);
+        assert!(report.status.success() && output_text(&report).contains(verdict), "{}", output_text(&report));
+        for output in [verify(folder, &[&witnessed]), read_with_python(folder)] {
+            assert!(output.status.success(), "{}", output_text(&output));
+        }
     }
 }
