@@ -191,9 +191,10 @@ fn found_at(cluster: &Cluster, site: &str, text: &str) -> Vec<PathBuf> {
     nodes.chain([cluster.data().join(format!("search-{site}"))]).flat_map(|folder| files_with(&folder, text)).collect()
 }
 
+/// Uses grep, because an unoptimised search of a node's preallocated files takes many seconds.
 fn files_with(folder: &Path, text: &str) -> Vec<PathBuf> {
-    let has_text = |path: &PathBuf| std::fs::read(path).is_ok_and(|bytes| contains(&bytes, text));
-    files_under(folder).into_iter().filter(has_text).collect()
+    let found = std::process::Command::new("grep").env("LC_ALL", "C").args(["-rlF", text]).arg(folder).output();
+    String::from_utf8(found.unwrap().stdout).unwrap().lines().map(PathBuf::from).collect()
 }
 
 fn files_under(folder: &Path) -> Vec<PathBuf> {
