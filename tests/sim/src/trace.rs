@@ -15,7 +15,7 @@ use tracing::{
     span,
 };
 
-use crate::{bootstraps, leaders};
+use crate::{bootstraps, layout::ROUTER_METRICS_PORT, leaders};
 
 struct Trace {
     hasher: DefaultHasher,
@@ -123,6 +123,8 @@ impl Subscriber for Tracer {
         event.record(&mut text);
         match network {
             true if text.0.starts_with("step") => {}
+            // A metrics page includes the real CPU time and memory of this process.
+            true if text.0.contains(&format!(":{ROUTER_METRICS_PORT}")) => {}
             true => write(&text.0, false),
             false => {
                 write(&format!("{} {}", event.metadata().level(), text.0), *event.metadata().level() <= Level::INFO)

@@ -42,7 +42,7 @@ struct Operator {
 
 /// Adds shards and changes weights. In the end, only added shards have a weight.
 pub(super) async fn grow(shared: Shared) -> turmoil::Result {
-    let (story, mut operator) = (shared.story, Operator::new("grow", &shared));
+    let (story, mut operator) = (shared.story, Operator::new("planner", &shared));
     // This puts some of the usual users and their rooms into an added shard. The earlier release cannot add any.
     if !story.plan().upgraded {
         operator.add(1, SPREAD).await?;
@@ -55,8 +55,10 @@ pub(super) async fn grow(shared: Shared) -> turmoil::Result {
         sleep(PAUSE).await;
     }
     if story.has_offices {
-        operator.set_office(OUTSIDE).await?;
-        operator.set_office(OFFICE).await?;
+        // A request that needs approval lapses if its operator signed in before the feature level rose.
+        let mut registrar = Operator::new("registrar", &shared);
+        registrar.set_office(OUTSIDE).await?;
+        registrar.set_office(OFFICE).await?;
         let has_home = story.scenario == Scenario::Failover || operator.roamer.rng.random();
         operator.grow_by(1, (if has_home { OFFICE } else { "" }, &CONFINED)).await?;
         operator.grow_by(1, (OFFICE, &[])).await?;
@@ -88,7 +90,7 @@ pub(super) async fn force_failover(shared: Shared) -> turmoil::Result {
         return Ok(());
     }
     shared.until(|notes| notes.is_office_destroyed).await;
-    let mut operator = Operator::new("failover", &shared);
+    let mut operator = Operator::new("deputy", &shared);
     // An approval may have succeeded although its response was lost.
     while !shared.with(|notes| notes.view.failovers.contains_key(OFFICE)) {
         let requested = operator.roamer.sign_in().await?.ask_to_rescue(OFFICE, true).await;
@@ -109,9 +111,9 @@ fn is_temporary(error: &ClientError) -> bool {
 }
 
 impl Operator {
-    fn new(job: &str, shared: &Shared) -> Self {
-        let roamer = |name: &str, index| Roamer::new(token(name, true), shared.rng(job, index), shared);
-        Self { roamer: roamer("planner", 0), second: roamer("second", 1), shared: shared.clone() }
+    fn new(name: &str, shared: &Shared) -> Self {
+        let roamer = |subject: &str, index| Roamer::new(token(subject, true), shared.rng(name, index), shared);
+        Self { roamer: roamer(name, 0), second: roamer("second", 1), shared: shared.clone() }
     }
 
     /// Adds shards as nodes join, until every node of the layout has its share.

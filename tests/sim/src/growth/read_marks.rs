@@ -18,7 +18,10 @@ use super::{
     notes::Shared,
     sessions::{Roamer, connect},
 };
-use crate::{layout::router_name, tokens::token};
+use crate::{
+    layout::{ROUTER_METRICS_PORT, router_name},
+    tokens::token,
+};
 
 /// The routers at which the user keeps a session. They survive every scenario.
 const ROUTERS: [usize; 2] = [0, 1];
@@ -86,7 +89,7 @@ async fn is_mark_delivered(from: &Client, to: &Client, room: &str, seq: u64) -> 
 
 /// Reads [`COUNTER`] from a router's metrics page.
 async fn received_signals(router: usize) -> Result<usize, Box<dyn Error>> {
-    let mut stream = TcpStream::connect(format!("{}:7002", router_name(router)).as_str()).await?;
+    let mut stream = TcpStream::connect(format!("{}:{ROUTER_METRICS_PORT}", router_name(router)).as_str()).await?;
     stream.write_all(b"GET /metrics HTTP/1.1\r\nhost: router\r\nconnection: close\r\n\r\n").await?;
     let mut page = String::new();
     stream.read_to_string(&mut page).await?;
