@@ -44,7 +44,13 @@ pub(crate) async fn run(node: &ClusterMember, directory: &DirectoryHub) {
         }
         let may_lead = |id| node.reachable(id) && node.may_lead(id);
         let next = match must_evacuate {
-            true => next_evacuation(&with_meta_voters(node, &view), &before, me, tries, may_lead),
+            true => {
+                // A forming shard cannot open while this node leads it.
+                let forming = directory.leaders().into_iter().filter(|(shard, _)| view.forming.contains_key(shard));
+                let mut led = before.clone();
+                led.extend(forming.map(|(shard, (_, leader))| (shard, leader)));
+                next_evacuation(&with_meta_voters(node, &view), &led, me, tries, may_lead)
+            }
             // Every node computes the same transfer, and only the shard's current leader performs it.
             false => next_handover(&view, &before, may_lead).filter(|(shard, _)| before.get(shard) == Some(&me)),
         };
@@ -86,7 +92,7 @@ fn next_evacuation(
         id != me && active && may_lead(id)
     };
     let mut candidates = Vec::new();
-    for place in view.places().filter(|place| leaders.get(&place.shard) == Some(&me)) {
+    for place in view.places().chain(view.forming.values()).filter(|place| leaders.get(&place.shard) == Some(&me)) {
         candidates.extend(place.voters.iter().filter(|voter| is_successor(**voter)).map(|voter| (place.shard, *voter)));
     }
     candidates.get(tries % candidates.len().max(1)).copied()
