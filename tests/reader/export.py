@@ -307,18 +307,19 @@ def check_record(
     return tree, count
 
 
-def check_ends(folder: pathlib.Path, manifest: Line, known: Known) -> None:
-    """Checks against earlier exports that no shard's log is truncated.
+def check_ends(folder: pathlib.Path, manifest: Line, complete: set[str], known: Known) -> None:
+    """Checks against earlier exports that the log of no shard in `complete` is truncated.
 
     Each log must have all entries from before the cluster recorded this export, and may end at most a minute before
     another log.
     """
     requests = [(line["request_id"], micros(line["time"])) for shard in manifest["shards"] for _, line in lines(folder / f"{shard}.jsonl")]
     until = max([time - 60_000_000 for _, time in requests] + [time for request, time in requests if request == manifest.get("noted")])
-    for shard, part in manifest["shards"].items():
+    for shard in sorted(complete):
+        end = sum(1 for _ in lines(folder / f"{shard}.jsonl"))
         earlier = known.entry_times.get((manifest["cluster"], shard), [])
-        if any(index >= part["read_to"] and micros(time) <= until for index, time in earlier):
-            raise VerificationError(f"{shard}.jsonl ends after {part['read_to']} entries, but more existed: the file is stale or truncated")
+        if any(index >= end and micros(time) <= until for index, time in earlier):
+            raise VerificationError(f"{shard}.jsonl ends after {end} entries, but more existed: the file is stale or truncated")
 
 
 def check(folder: pathlib.Path, known: Known) -> str:
@@ -327,13 +328,19 @@ def check(folder: pathlib.Path, known: Known) -> str:
         raise VerificationError("the export is not complete")
     proof, ledger, count = folder / "proof", Ledger(), 0
     has_complete_rooms = manifest.get("person") is None and manifest.get("collection") is None
-    is_complete = has_complete_rooms and not manifest["rooms"] and not manifest.get("skipped")
+    is_unfiltered = has_complete_rooms and not manifest["rooms"]
+    is_complete = is_unfiltered and not manifest.get("skipped")
+    # The shards that must have every entry. Skipping one shard excuses no omission in another.
+    skipped = set(manifest.get("skipped", [])) - {META}
+    complete: set[str] = set(manifest["shards"]) - skipped if is_unfiltered else set()
     for shard, part in manifest["shards"].items():
         if part["lines"] and shard not in manifest["proved"]:
             raise VerificationError(f"no checkpoint proves the audit log of shard {shard}")
+    if unlisted := set(manifest["proved"]) - set(manifest["shards"]):
+        raise VerificationError(f"the audit logs of these shards are missing: {', '.join(sorted(unlisted))}")
     for shard in sorted(manifest["proved"], key=lambda shard: shard != META):
         path = folder / f"{shard}.jsonl"
-        if shard == META and not is_complete:
+        if shard == META and not is_unfiltered:
             chosen, path = path, proof / "meta.jsonl"
             # An entry may have been erased between the writing of the two files, which leaves its hash unchanged.
             proved = {line["leaf"] for _, line in lines(path)}
@@ -344,7 +351,8 @@ def check(folder: pathlib.Path, known: Known) -> str:
         elif is_complete:
             check_erasures(path)
         hashes = proof / f"{shard}.hashes"
-        data = hashes.read_bytes() if hashes.exists() else b""
+        # In a complete log, gap hashes could only hide entries.
+        data = hashes.read_bytes() if hashes.exists() and shard not in complete else b""
         fill = iter([data[offset : offset + 32] for offset in range(0, len(data), 32)])
         before = known.leaves.get((manifest["cluster"], shard), [])
         tree, entries = check_record(path, shard, fill, has_complete_rooms and shard != META, ledger if shard == META else None, before, "release" in manifest)
@@ -357,11 +365,11 @@ def check(folder: pathlib.Path, known: Known) -> str:
             raise VerificationError(f"{path.name}: the entries do not match the signed checkpoint")
         count += entries
     # An added shard is never empty, so a full export must prove it.
-    unproved = ledger.added - set(manifest["proved"]) if is_complete else set()
+    unproved = (ledger.added & complete) - set(manifest["proved"])
     if missing := (ledger.voters.keys() - manifest["shards"].keys()) | unproved:
         raise VerificationError(f"the audit logs of these shards are missing: {', '.join(sorted(missing))}")
-    if is_complete and known.entry_times:
-        check_ends(folder, manifest, known)
+    if complete and known.entry_times:
+        check_ends(folder, manifest, complete, known)
     masked = unhashed.check(folder, manifest)
     summary = f"{count} entries match the audit log, and are signed" + ("" if known.keys else " with keys that were not checked against --known")
     summary += f"; {masked} of them have masked passages, and nothing proves the rest of their texts" if masked else ""

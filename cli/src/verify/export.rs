@@ -113,6 +113,13 @@ fn describe_selection(manifest: &Manifest) -> Option<String> {
 }
 
 impl Export<'_> {
+    /// Whether the export must contain every entry of a shard. Skipping one shard excuses no omission in another, and
+    /// `meta` is never confined.
+    fn must_be_complete(&self, shard: ShardId) -> bool {
+        let is_skipped = shard != ShardId::META && self.manifest.skipped.contains(&shard.to_string());
+        self.manifest.rooms.is_empty() && self.manifest.has_whole_rooms() && !is_skipped
+    }
+
     /// Returns the time up to which the export must be complete, judging by its own entries. The cluster records an
     /// export before it is read, and no shard ends long before another.
     fn export_time_us(&self) -> i64 {
@@ -121,7 +128,7 @@ impl Export<'_> {
 
     /// Checks a shard's audit log. Returns `None` if the export has no entries of the shard.
     fn check_shard(&mut self, shard: ShardId) -> Result<Option<CheckedShard>> {
-        let (is_full, has_lines) = (self.manifest.is_full_export(), self.manifest.shards[&shard.to_string()].lines > 0);
+        let (is_full, has_lines) = (self.must_be_complete(shard), self.manifest.shards[&shard.to_string()].lines > 0);
         let earlier_findings = self.report.findings.len();
         let signed = self.checkpoint(shard)?;
         let is_ledger = shard == ShardId::META && !is_full;
@@ -156,7 +163,9 @@ impl Export<'_> {
             shard,
             whole_rooms: self.manifest.has_whole_rooms() && shard != ShardId::META,
             checkpoint: signed.as_ref().map(|(_, checkpoint)| *checkpoint),
-            gap_hashes: read_gap_hashes(self.folder, shard)?,
+            // In a complete log, gap hashes could only hide entries. They are ignored rather than reported, because an
+            // earlier run with `--skip-confined` may have left them in the folder.
+            gap_hashes: if is_full { Vec::new() } else { read_gap_hashes(self.folder, shard)? },
             known: self.known.of_shard(shard),
             visit: &mut visit,
         })?;
@@ -248,7 +257,7 @@ impl Export<'_> {
     fn compare_with_trusted(&mut self, read: &CheckedShard, complete_until_us: i64) -> Result<()> {
         let CheckedShard { shard, signed, checked, selected } = read;
         let (shard, signed) = (*shard, *signed);
-        let (origin, is_full) = (Origin { cluster: self.cluster, shard }, self.manifest.is_full_export());
+        let (origin, is_full) = (Origin { cluster: self.cluster, shard }, self.must_be_complete(shard));
         let end = signed.map_or(checked.entries, |signed| signed.size);
         // Skip copies that include entries discarded by a forced failover, since their history has diverged. The
         // checkpoint comparison below reports the loss.

@@ -12,7 +12,7 @@ use hansard_domain::{Content, Kind, RoomId, ShardId};
 use hansard_evidence::{Checkpoint, Note, Origin};
 use hansard_export::{Manifest, line, proofs, shard_file_path};
 
-use super::{CLUSTER, SHARD, TEXTS, complete, entry, export, findings, key, records, signer, tree, verify};
+use super::{CLUSTER, SHARD, TEXTS, complete, entry, export, exports, findings, key, records, signer, tree, verify};
 use crate::export::proofs::{Checkpoints, ShardEnd, ends};
 use crate::verify::trusted::{self, TrustedState};
 
@@ -144,6 +144,41 @@ fn export_that_skips_a_confined_shard_is_partial() {
     assert!(report.findings.is_empty(), "{report:?}");
     let verdict = report.verdict();
     assert!(verdict.starts_with(&format!("is a partial export: everything, without the shards {ADDED}")), "{verdict}");
+}
+
+// Promise tampering-is-found.
+#[test]
+fn gap_hashes_cannot_replace_the_end_of_a_complete_log() {
+    for skipped in [&[][..], &[ADDED]] {
+        let (folder, mut logs) = (tempfile::tempdir().unwrap(), grown());
+        logs[2].1.retain(|_| skipped.is_empty());
+        let (checkpoint, tail) = (note(&logs[1]), logs[1].1.split_off(3));
+        write(folder.path(), &logs, skipped);
+        proofs::put(folder.path(), SHARD, &checkpoint, Some(&tree(&tail).root()[..])).unwrap();
+        let manifest = Manifest::read(folder.path()).unwrap();
+        let proved = manifest.proved.iter().map(|shard| shard.parse().unwrap()).collect();
+        manifest.finish(folder.path(), &proved).unwrap();
+        let found = findings(folder.path(), &TrustedState::default());
+        assert!(found.contains("entries were removed from the end"), "{skipped:?}: {found}");
+    }
+}
+
+// Promise exports-are-complete.
+#[test]
+fn skipping_one_shard_does_not_excuse_emptying_another() {
+    let full = tempfile::tempdir().unwrap();
+    write(full.path(), &grown(), &[]);
+    let findings_when_skipping = |skipped: ShardId, known: &TrustedState| {
+        let (folder, mut logs) = (tempfile::tempdir().unwrap(), grown());
+        logs[1].1.clear();
+        logs[2].1.clear();
+        write(folder.path(), &logs, &[skipped]);
+        exports::check(folder.path(), known, Some(i64::MAX)).unwrap().findings.concat()
+    };
+    let found = findings_when_skipping(SHARD, &TrustedState::default());
+    assert!(found.contains(&format!("no checkpoint proves the audit log of shard {ADDED}")), "{found}");
+    let found = findings_when_skipping(ADDED, &trusted::read(&[full.path().to_owned()]).unwrap());
+    assert!(found.contains(&format!("{SHARD}.jsonl ends after 0 entries")), "{found}");
 }
 
 /// Nodes whose `meta` has opened a shard, but which leave it out of this many lists.
