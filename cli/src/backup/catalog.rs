@@ -3,7 +3,7 @@
 //! Every backup that contains `meta` is a restore point. It is complete if each shard that it lists under `others` is
 //! in some chain that begins before the shard's position and ends after it.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use anyhow::{Context, Result};
@@ -55,6 +55,8 @@ struct Span {
     repository: Arc<Repository>,
     first: Manifest,
     last: Manifest,
+    /// The last backup before any lost manifest. Loaded on demand, because that reads the entire chain.
+    last_intact: OnceCell<Option<Manifest>>,
 }
 
 /// The backups from which a shard is restored.
@@ -93,6 +95,21 @@ impl Span {
             && begins_in_time
             && self.last.shards.get(shard).is_some_and(|last| reaches(last, position))
     }
+
+    /// Whether the chain has all manifests up to a position that it covers.
+    async fn is_intact_until(&self, shard: &str, position: &Shard) -> Result<bool> {
+        let load = async {
+            let chain = &self.first.chain;
+            let ids = self.repository.objects.folders(chain).await?;
+            let (mut manifests, mut last) = (read_intact(&self.repository, chain, ids), None);
+            while let Some(manifest) = manifests.try_next().await? {
+                last = Some(manifest);
+            }
+            anyhow::Ok(last)
+        };
+        let last = self.last_intact.get_or_try_init(|| load).await?;
+        Ok(last.as_ref().and_then(|last| last.shards.get(shard)).is_some_and(|last| reaches(last, position)))
+    }
 }
 
 impl Catalog {
@@ -101,7 +118,11 @@ impl Catalog {
         for place in places {
             repositories.extend(Repository::open(place)?.all_parts().await?.into_iter().map(Arc::new));
         }
-        Ok(Self { repositories, spans: OnceCell::new() })
+        Ok(Self::new(repositories))
+    }
+
+    pub(super) fn new(repositories: Vec<Arc<Repository>>) -> Self {
+        Self { repositories, spans: OnceCell::new() }
     }
 
     fn with_meta(&self) -> impl Iterator<Item = &Arc<Repository>> {
@@ -116,7 +137,8 @@ impl Catalog {
                     let Some(first) = readable(repository, &chain, &chain).await? else { continue };
                     for id in repository.objects.folders(&chain).await?.iter().rev() {
                         if let Some(last) = readable(repository, &chain, id).await? {
-                            spans.push(Span { repository: repository.clone(), first, last });
+                            let last_intact = OnceCell::new();
+                            spans.push(Span { repository: repository.clone(), first, last, last_intact });
                             break;
                         }
                     }
@@ -127,15 +149,47 @@ impl Catalog {
         Ok(self.spans.get_or_try_init(|| load).await?)
     }
 
+    /// Returns the index of the first span from which a shard can be restored to `position`.
+    async fn span_with(&self, point: &RestorePoint, shard: &str, position: &Shard) -> Result<Option<usize>> {
+        for (at, span) in self.spans().await?.iter().enumerate() {
+            if span.covers(point, shard, position) && span.is_intact_until(shard, position).await? {
+                return Ok(Some(at));
+            }
+        }
+        Ok(None)
+    }
+
+    /// Returns the time of the newest point that is complete, apart from the shards that its own site may not store.
+    pub(super) async fn last_complete_us(&self) -> Result<Option<i64>> {
+        for repository in self.with_meta() {
+            for chain in repository.newest_first().await? {
+                let ids = repository.objects.folders(&chain).await?;
+                let (mut manifests, mut found) = (read_intact(repository, &chain, ids), None);
+                while let Some(manifest) = manifests.try_next().await? {
+                    let point = RestorePoint::new(repository, manifest);
+                    let site = point.manifest.site.as_deref().unwrap_or_default();
+                    if self.missing(&point, &|shard| shard.allows_site(site)).await?.is_empty() {
+                        found = Some(point.manifest.until_us);
+                    }
+                }
+                if found.is_some() {
+                    return Ok(found);
+                }
+            }
+        }
+        Ok(None)
+    }
+
     /// Returns the names of the wanted shards that no chain has at this point.
     pub(super) async fn missing(&self, point: &RestorePoint, wanted: ShardFilter<'_>) -> Result<Vec<String>> {
-        let mut others: Vec<_> = point.manifest.others.iter().filter(|(_, position)| wanted(position)).collect();
-        if !others.is_empty() {
-            let spans = self.spans().await?;
-            others.retain(|(shard, position)| !spans.iter().any(|span| span.covers(point, shard, position)));
+        let mut missing: Vec<&Shard> = Vec::new();
+        for (shard, position) in &point.manifest.others {
+            if wanted(position) && self.span_with(point, shard, position).await?.is_none() {
+                missing.push(position);
+            }
         }
-        others.sort_by_key(|(_, position)| position.ordinal);
-        Ok(others.into_iter().map(|(_, position)| position.name()).collect())
+        missing.sort_by_key(|position| position.ordinal);
+        Ok(missing.into_iter().map(Shard::name).collect())
     }
 
     /// Finds the restore point with `id`, the one that covers `moment_us`, or else the newest that is complete.
@@ -249,7 +303,7 @@ impl Catalog {
             let (name, position) = (shard.to_string(), point.manifest.position(shard)?);
             let mut span = None;
             if !point.manifest.shards.contains_key(&name) {
-                let found = self.spans().await?.iter().position(|span| span.covers(point, &name, position));
+                let found = self.span_with(point, &name, position).await?;
                 span = Some(found.ok_or_else(|| Failure::refused(incomplete(&point.manifest.id, &[position.name()])))?);
             }
             by_chain.entry(span).or_default().push((shard, position));
@@ -325,7 +379,7 @@ async fn readable(repository: &Repository, chain: &str, id: &str) -> Result<Opti
 }
 
 /// Streams the readable manifests among `ids`, in that order.
-pub(super) fn read_all<'a>(
+fn read_all<'a>(
     repository: &'a Repository,
     chain: &'a str,
     ids: Vec<String>,
@@ -334,10 +388,26 @@ pub(super) fn read_all<'a>(
     Box::pin(read.buffered(READ_CONCURRENCY).try_filter_map(|manifest| std::future::ready(Ok(manifest))))
 }
 
+/// Like [`read_all`], but omits the backups that depend on a lost manifest. `ids` must be in ascending order.
+pub(super) fn read_intact<'a>(
+    repository: &'a Repository,
+    chain: &'a str,
+    ids: Vec<String>,
+) -> impl Stream<Item = Result<Manifest>> + Unpin + 'a {
+    let mut intact: BTreeSet<String> = BTreeSet::new();
+    Box::pin(read_all(repository, chain, ids).try_filter(move |manifest: &Manifest| {
+        let is_intact = manifest.after.as_ref().is_none_or(|after| intact.contains(after));
+        if is_intact {
+            intact.insert(manifest.id.clone());
+        }
+        std::future::ready(is_intact)
+    }))
+}
+
 /// Returns the first backup of a chain that reaches all these positions, so that damage to later ones does not matter.
 async fn first_reaching(span: &Span, positions: &[(ShardId, &Shard)]) -> Result<Manifest> {
     let chain = &span.first.chain;
-    let mut manifests = read_all(&span.repository, chain, span.repository.objects.folders(chain).await?);
+    let mut manifests = read_intact(&span.repository, chain, span.repository.objects.folders(chain).await?);
     while let Some(manifest) = manifests.try_next().await? {
         if positions.iter().all(|(shard, position)| manifest.shard(*shard).is_ok_and(|copy| reaches(copy, position))) {
             return Ok(manifest);

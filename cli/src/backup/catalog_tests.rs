@@ -1,5 +1,7 @@
 //! Tests of restore points whose shards are in several parts or stores.
 
+use std::time::Duration;
+
 use hansard_domain::RoomId;
 
 use super::catalog::{Catalog, RestorePoint};
@@ -124,4 +126,53 @@ async fn later_erasures_of_all_parts_are_found() {
     store.increment("0/2", 40, &[0], erase("3")).await;
     let point = find(&[&store], Some(&id), None).await.unwrap();
     assert_eq!(catalog(&[&store]).await.erasures_since(&point).await.unwrap().len(), 2);
+}
+
+// Promise backups-restore.
+#[tokio::test]
+async fn pruning_stops_at_the_last_complete_point() {
+    let store = Store::new();
+    store.full("1/2", 10, &[1], |_| {}).await;
+    store.full("0/2", 20, &[0], others(&[1])).await;
+    assert_eq!(store.part("0/2").time_for_pruning(900).await.unwrap(), None);
+    store.increment("1/2", 30, &[1], |_| {}).await;
+    store.full("0/2", 40, &[0], others(&[1])).await;
+    store.full("1/2", 50, &[1], |_| {}).await;
+    for part in ["0/2", "1/2"] {
+        assert_eq!(store.part(part).time_for_pruning(900).await.unwrap(), Some(20), "{part}");
+    }
+}
+
+// Promise erased-is-gone.
+#[tokio::test]
+async fn backups_with_another_number_of_parts_expire() {
+    let store = Store::new();
+    store.full("0/1", 10, &[0, 1], |_| {}).await;
+    store.full("0/2", 20, &[0], others(&[1])).await;
+    let (part, keep, now_s) = (store.part("0/2"), Duration::from_secs(3_600), chrono::Utc::now().timestamp());
+    assert_eq!(part.prune_other_layouts(keep, now_s).await.unwrap(), 0);
+    assert_eq!(part.prune_other_layouts(keep, now_s + 7_200).await.unwrap(), 1);
+    assert!(store.part("0/1").newest().await.unwrap().is_none());
+    assert!(part.newest().await.unwrap().is_some());
+}
+
+// Promise backups-restore.
+#[tokio::test]
+async fn chain_counts_only_up_to_a_lost_manifest() {
+    let (store, spare) = (Store::new(), Store::new());
+    let chain = store.full("1/2", 10, &[1], |_| {}).await;
+    let early = store.full("0/2", 15, &[0], others(&[1])).await;
+    store.increment("1/2", 20, &[1], |_| {}).await;
+    let lost = store.increment("1/2", 30, &[1], |_| {}).await;
+    let late = store.increment("0/2", 35, &[0], others(&[1])).await;
+    store.increment("1/2", 40, &[1], |_| {}).await;
+    store.part("1/2").objects.delete(&Manifest::path(&chain, &lost)).await.unwrap();
+    assert!(refusal(&store, Some(&late)).await.contains("is incomplete"));
+    assert_eq!(find(&[&store], None, None).await.unwrap().manifest.id, early);
+
+    spare.full("1/2", 11, &[1], |_| {}).await;
+    spare.increment("1/2", 41, &[1], |_| {}).await;
+    let point = find(&[&store, &spare], Some(&late), None).await.unwrap();
+    let sources = catalog(&[&store, &spare]).await.sources(&point, &[shard_id(1)]).await.unwrap();
+    assert_eq!(sources[&shard_id(1)].lineage[0].until_us, 11);
 }

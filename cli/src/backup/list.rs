@@ -7,7 +7,7 @@ use anyhow::Result;
 use futures_util::TryStreamExt;
 use hansard_domain::part::Part;
 
-use super::catalog::{Catalog, RestorePoint, read_all, shard_list};
+use super::catalog::{Catalog, RestorePoint, read_intact, shard_list};
 use super::point::has_meta;
 use super::repository::Repository;
 use crate::exit::{Exit, Failure};
@@ -75,14 +75,14 @@ pub(super) async fn run(places: &[String], output: Output) -> Result<Exit> {
 /// The last two columns appear only if restore points need several parts.
 const COLUMNS: [&str; 6] = ["backup", "kind", "bytes", "key", "part", "restorable"];
 
-/// Returns the shards that each readable backup among `ids` lacks.
+/// Returns the shards that each backup among `ids` lacks, omitting those whose own chain is broken.
 async fn missing_shards(
     catalog: &Catalog,
     repository: &Arc<Repository>,
     chain: &str,
     ids: Vec<String>,
 ) -> Result<BTreeMap<String, Vec<String>>> {
-    let (mut manifests, mut missing) = (read_all(repository, chain, ids), BTreeMap::new());
+    let (mut manifests, mut missing) = (read_intact(repository, chain, ids), BTreeMap::new());
     while let Some(manifest) = manifests.try_next().await? {
         let point = RestorePoint::new(repository, manifest);
         missing.insert(point.manifest.id.clone(), catalog.missing(&point, &|_| true).await?);

@@ -1,12 +1,16 @@
 //! What one part of a backup needs to know about the other parts of its store.
 
+use std::sync::Arc;
+use std::time::Duration;
+
 use anyhow::Result;
 use hansard_domain::part::Part;
 use hansard_record::ShardInfo;
 
+use super::catalog::Catalog;
 use super::layout::part_in;
 use super::manifest::Manifest;
-use super::repository::Repository;
+use super::repository::{Repository, chains};
 use crate::exit::Failure;
 
 impl Repository {
@@ -31,13 +35,38 @@ impl Repository {
         Ok(found)
     }
 
-    /// Returns the time from which the age of backups is measured for pruning: `now_us`, or the newest backup of a part
-    /// that has fallen behind. Otherwise the last complete restore point would be deleted. Returns `None` if a part has
-    /// no backup yet.
+    /// Returns the time from which the age of backups is measured for pruning: the earliest of `now_us`, each other
+    /// part's newest backup, and the last complete restore point, which must not be deleted. Returns `None` if a part
+    /// has no backup yet or no point is complete.
     pub(super) async fn time_for_pruning(&self, now_us: i64) -> Result<Option<i64>> {
         let siblings = self.newest_of_siblings().await?;
-        let are_all_present = siblings.len() + 1 == self.part.count() as usize;
-        Ok(are_all_present.then(|| siblings.iter().map(|newest| newest.until_us).fold(now_us, i64::min)))
+        if siblings.len() + 1 != self.part.count() as usize {
+            return Ok(None);
+        }
+        // Each unsplit backup is complete for its store.
+        if self.part == Part::ONLY {
+            return Ok(Some(now_us));
+        }
+        let now_us = siblings.iter().map(|newest| newest.until_us).fold(now_us, i64::min);
+        let mut layout = self.all_parts().await?;
+        layout.retain(|other| other.part.count() == self.part.count());
+        let catalog = Catalog::new(layout.into_iter().map(Arc::new).collect());
+        Ok(Box::pin(catalog.last_complete_us()).await?.map(|complete_us| complete_us.min(now_us)))
+    }
+
+    /// Deletes the expired chains that were taken with another number of parts, including their newest. Returns the
+    /// number of backups deleted.
+    pub(super) async fn prune_other_layouts(&self, keep: Duration, now_s: i64) -> Result<usize> {
+        let (mut count, expiry_s) = (0, now_s.saturating_sub_unsigned(keep.as_secs()));
+        for other in self.all_parts().await? {
+            if other.part.count() != self.part.count() && !other.newest_first().await?.is_empty() {
+                let found = other.objects.list("").await?;
+                let mut expired = chains(found.clone());
+                expired.retain(|_, backups| backups.values().all(|backup| backup.written_s < expiry_s));
+                count += other.delete(&found, &expired.into_keys().collect()).await;
+            }
+        }
+        Ok(count)
     }
 
     /// Whether the store has backups that were taken with another number of parts.

@@ -68,7 +68,7 @@ fn is_in_future(id: &str) -> bool {
     start_time(id).is_some_and(|begun| begun > Utc::now() + TimeDelta::minutes(1))
 }
 
-fn chains(found: Vec<ObjectInfo>) -> Chains {
+pub(super) fn chains(found: Vec<ObjectInfo>) -> Chains {
     let mut chains = Chains::new();
     for object in found {
         let mut parts = object.name.splitn(3, '/');
@@ -259,14 +259,21 @@ impl Repository {
 
     /// Deletes abandoned backups, and chains whose newest backup is older than `keep`, but never the newest chain.
     /// Returns the number of backups deleted. `trusted_now_us` is the trusted cluster time, a lower bound on the
-    /// current time.
+    /// current time. Also prunes the backups with another number of parts, so the current parts need a complete point.
     pub(super) async fn prune(&self, keep: Duration, trusted_now_us: i64) -> Result<usize> {
         let found = self.objects.list("").await?;
         // A fast local clock must not cause deletions. That clock also dates the files of a directory store, so the
         // trusted cluster time is needed as well.
         let newest_s = found.iter().map(|object| object.written_s).max().unwrap_or_default();
         let now_s = Utc::now().timestamp().min(newest_s).min(trusted_now_us / 1_000_000);
+        // The earlier backups go first, because restoring them needs the erasures that these backups list.
+        let earlier = self.prune_other_layouts(keep, now_s).await?;
         let expired = expired_prefixes(&chains(found.clone()), now_s, keep);
+        Ok(earlier + self.delete(&found, &expired).await)
+    }
+
+    /// Deletes the objects among `found` that are in the `expired` directories. Returns the number of backups.
+    pub(super) async fn delete(&self, found: &[ObjectInfo], expired: &BTreeSet<String>) -> usize {
         let belongs = |name: &str| name.match_indices('/').any(|(end, _)| expired.contains(&name[..end]));
         // Delete manifests first, so that a partly deleted backup is never taken for a complete one.
         let (manifests, others): (Vec<_>, Vec<_>) = found
@@ -281,7 +288,7 @@ impl Repository {
                 break;
             }
         }
-        Ok(count)
+        count
     }
 }
 
