@@ -217,6 +217,15 @@ fn confined_shard_gets_no_replica_outside_its_sites() {
 }
 
 #[test]
+fn confined_shard_keeps_its_home_if_its_office_gives_up_shards() {
+    let mut company = Fixture::new();
+    assert_eq!(company.set_office("bonn", 1), Ok(()));
+    let shard = company.grow("bonn", &["bonn", "paris"], &[1, 2, 3]);
+    assert_eq!(company.set_office("bonn", 0), Ok(()));
+    assert_eq!(Vec::from_iter(company.view().shards_at("bonn").map(|place| place.shard)), [shard]);
+}
+
+#[test]
 fn failover_keeps_confinement_and_weight() {
     let mut company = Fixture::new();
     assert_eq!(company.set_office("bonn", 0), Ok(()));

@@ -60,7 +60,9 @@ pub(in crate::meta) fn set(
     let chosen = choose(view, site, plan.shards.into());
     for ordinal in 0..view.shards.len() {
         let place = &view.shards[ordinal];
-        let home = chosen.contains(&ordinal).then(|| Home { site: site.to_owned(), form: plan.form });
+        // A confined shard keeps its home, because it could never get it back.
+        let is_at_home = chosen.contains(&ordinal) || (place.is_confined() && place.is_home(site));
+        let home = is_at_home.then(|| Home { site: site.to_owned(), form: plan.form });
         if (home.is_some() || place.is_home(site)) && home != place.home {
             // Clear the operators' placement orders, which could keep the shard out of its new home.
             let place = ShardPlace { home, orders: Orders::default(), ..place.clone() };
