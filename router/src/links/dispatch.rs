@@ -9,6 +9,7 @@ use hansard_router_base::convert;
 use hansard_router_base::inbox::SoftEvent;
 use hansard_router_base::own_update::OwnUpdate;
 
+use super::revocations::RevocationRequests;
 use crate::edge::Edge;
 use crate::notice;
 
@@ -19,9 +20,12 @@ pub(super) fn link_down(edge: &Edge, conn: ConnId) {
 }
 
 /// Merges a directory update, and acts on the changes.
-pub(super) fn directory(edge: &Edge, conn: ConnId, message: DirectoryMessage) {
+pub(super) fn directory(edge: &Edge, conn: ConnId, message: DirectoryMessage, revocations: &RevocationRequests) {
     edge.directory().record_report(conn, &message);
     let changes = edge.directory().merge(message);
+    if changes.rolled_back {
+        revocations.start_over();
+    }
     for token in &changes.tokens {
         edge.sessions.revoke_token(token);
     }

@@ -68,6 +68,7 @@ async fn run_link(edge: &Edge, revocations: &RevocationRequests, address: &str) 
     tracing::info!(%address, node = conn.id.node, name, site, "connected to node");
     let error = tokio::select! {
         biased;
+        () = revocations.rollback() => LinkError::Status(tonic::Status::unavailable("the cluster was rolled back")),
         error = read(&conn, stream, edge, revocations) => error,
         () = write(&conn, edge, revocations) => unreachable!("it never returns"),
         () = conn.measure_round_trips() => unreachable!("it never returns"),
@@ -104,7 +105,7 @@ async fn read(conn: &Conn, mut stream: Streaming<Bytes>, edge: &Edge, revocation
         };
         if let Some(directory) = batch.directory {
             let revision = directory.revision;
-            dispatch::directory(edge, conn.id, directory);
+            dispatch::directory(edge, conn.id, directory, revocations);
             revocations.merged(conn.id, revision);
         }
         conn.deliver_responses(batch.committed.unwrap_or_default(), batch.replies);

@@ -4,7 +4,7 @@ use std::collections::HashMap;
 use std::time::Duration;
 
 use hansard_router_base::conn_id::ConnId;
-use tokio::sync::{Mutex, watch};
+use tokio::sync::{Mutex, Notify, watch};
 
 /// How long the other links wait for a download of all revocations, before the next one starts its own.
 const DOWNLOAD_TIMEOUT: Duration = Duration::from_secs(3);
@@ -16,6 +16,7 @@ pub(super) struct RevocationRequests {
     revisions: watch::Sender<HashMap<ConnId, u64>>,
     /// Held by the link that downloads all revocations.
     download: Mutex<()>,
+    rollbacks: Notify,
 }
 
 impl RevocationRequests {
@@ -37,6 +38,17 @@ impl RevocationRequests {
         if revision > 0 {
             self.revisions.send_if_modified(|revisions| revisions.insert(link, revision).is_none());
         }
+    }
+
+    /// Ends all links after the cluster's revision has gone backwards. A link that stayed open to a stale node may have
+    /// made the others skip revocations of the new history.
+    pub(super) fn start_over(&self) {
+        self.rollbacks.notify_waiters();
+    }
+
+    /// Waits for the next [`Self::start_over`].
+    pub(super) async fn rollback(&self) {
+        self.rollbacks.notified().await;
     }
 
     pub(super) fn link_down(&self, link: ConnId) {

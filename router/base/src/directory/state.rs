@@ -53,6 +53,8 @@ pub struct Changes {
     pub placement: bool,
     /// Whether a newer notice was published.
     pub notice: bool,
+    /// Whether the directory fell back to an earlier revision.
+    pub rolled_back: bool,
 }
 
 /// Whether a user may use the service, which requires accepting the company's current notice.
@@ -347,7 +349,7 @@ impl State {
         if since.uptime_elapsed(clock) >= DIRECTORY_CONFIRM_TIMEOUT {
             tracing::warn!(known = self.revision, now = revision, "cluster revision went backwards");
             let placement = placement.cloned();
-            (self.revision, self.unconfirmed_since) = (revision, None);
+            (self.revision, self.unconfirmed_since, changes.rolled_back) = (revision, None, true);
             if let Some(placement) = placement {
                 self.place(placement, changes);
             }

@@ -202,6 +202,7 @@ fn restored_cluster_is_trusted_despite_lower_terms_and_revisions() {
     assert_eq!(deliver(&mut state, &clock, 1, heartbeat()), Changes::default());
     pass_confirmation_timeout(&clock);
     let changes = deliver(&mut state, &clock, 1, heartbeat());
+    assert!(changes.rolled_back);
     let mut leaders = changes.leaders;
     leaders.sort_unstable();
     assert_eq!((leaders, changes.placement), (vec![(shard(1), 1), (shard(2), 2)], true));
