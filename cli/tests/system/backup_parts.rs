@@ -132,7 +132,7 @@ async fn grown_cluster_is_backed_up_in_two_parts_and_restored_on_two_nodes() {
 
     let plan = Planned::new(folders.path(), &[&store], &["boston", "denver"], &["--id", &point]).unwrap();
     let spare = folders.path().join("spare");
-    assert!(plan.restore(1, &[&store], &spare).unwrap().contains("until the same plan is restored on node1"));
+    assert!(plan.restore(1, &[&store], &spare).unwrap().contains("Restore the same plan on node1"));
     node_waits_for_the_first_node(&spare, &folders.path().join("log")).await;
     let cluster = start_from(&["--nodes", "3", "--routers", "1", "--no-search"], |first| {
         plan.restore(0, &[&store], first).expect("restored");
