@@ -63,7 +63,8 @@ pub(super) async fn is_member(
     Ok(members.contains(&member))
 }
 
-/// Sends a request to the presumed leader, then to all voters, and follows any leader hint that they return.
+/// Sends a request to the presumed leader, then to all voters, and follows any leader hint that they return. One
+/// hint is followed even after `search` has passed, so that a call without a search time still reaches the leader.
 async fn call_leader(
     node: &ClusterMember,
     directory: &DirectoryHub,
@@ -75,6 +76,7 @@ async fn call_leader(
     let until = Instant::now() + search;
     let mut hint = directory.leader(shard).map(|(_, leader)| leader);
     let voters = view.place_or_forming(shard).map_or_else(|| known_voters(node, shard), |place| place.voters.clone());
+    let mut has_extra_pass = true;
     loop {
         let mut why = String::new();
         for target in hint.take().into_iter().chain(voters.iter().copied()) {
@@ -92,10 +94,11 @@ async fn call_leader(
                 Err(error) => why = error,
             }
         }
-        if Instant::now() >= until {
+        if Instant::now() < until {
+            tokio::time::sleep(RETRY_DELAY).await;
+        } else if hint.is_none() || !std::mem::take(&mut has_extra_pass) {
             return Err(format!("no leader of shard {shard} completed the request: {why}"));
         }
-        tokio::time::sleep(RETRY_DELAY).await;
     }
 }
 
