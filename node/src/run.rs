@@ -148,10 +148,7 @@ impl NodeHandle {
         self.jobs.abort();
         self.serving.start();
         self.node.member.peers.close();
-        for shard in self.node.member.host.shards() {
-            // Stopping a shard does not fail.
-            let _ = self.node.member.host.stop(shard).await;
-        }
+        self.node.member.host.stop_all().await;
         for link in self.node.routers.links.all() {
             link.outbox.abandon();
         }

@@ -163,6 +163,15 @@ impl ShardHost {
         Ok(())
     }
 
+    /// Stops all replicas, including one that is being opened, and refuses to start others.
+    pub(crate) async fn stop_all(&self) {
+        self.stopping.send_replace(true);
+        let _guard = self.changing.lock().await;
+        for shard in self.shards() {
+            self.close(shard).await;
+        }
+    }
+
     /// Stops serving a shard and deletes its data. Use this for a replica that has left its group.
     pub async fn remove(&self, shard: ShardId) -> Result<(), HostError> {
         self.remove_unless(shard, || false).await.map(drop)
@@ -232,10 +241,7 @@ impl ShardHost {
         let replicas = self.all();
         let detector = self.seams.peers.detector();
         futures_util::future::join_all(replicas.iter().map(|hosted| hand_over(hosted, detector, may_lead))).await;
-        let _guard = self.changing.lock().await;
-        for shard in self.shards() {
-            self.close(shard).await;
-        }
+        self.stop_all().await;
         self.seams.peers.close();
         if let Err(error) = blocking(|| self.seams.store.flush()) {
             tracing::error!(%error, "final flush failed; the data is still in the log");
