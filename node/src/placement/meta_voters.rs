@@ -7,6 +7,7 @@ use std::{
 
 use hansard_domain::{
     ShardId,
+    limits::MAX_VOTERS,
     meta::{MetaAction, MetaView},
 };
 use hansard_proto::{cluster::v1 as wire, convert::bytes};
@@ -131,7 +132,7 @@ pub(super) async fn step(node: &ClusterMember, meta: &MetaShard, view: &MetaView
 /// Records the actual voters of `meta` in its placement. Returns whether anything changed.
 async fn record_voters(node: &ClusterMember, view: &MetaView, voters: &BTreeSet<u64>) -> Result<bool, String> {
     let Some(place) = &view.meta else { return Ok(false) };
-    if place.voters.iter().copied().collect::<BTreeSet<_>>() == *voters {
+    if voters.len() > MAX_VOTERS || place.voters.iter().copied().collect::<BTreeSet<_>>() == *voters {
         return Ok(false);
     }
     let (voters, epoch) = (voters.iter().copied().collect(), place.epoch + 1);

@@ -2,6 +2,7 @@
 
 use hansard_domain::{
     ClusterId, NodeId, ShardId,
+    limits::MAX_VOTERS,
     meta::{MetaAction, MetaView, Node as NodeRow, NodeInfo as Listed, NodeState, ShardPlace},
     placement::{self, Step},
 };
@@ -49,7 +50,9 @@ pub(super) fn bootstrap_action(
     nodes: Vec<NodeInfo>,
     for_load_tests: bool,
 ) -> MetaAction {
-    let meta = nodes.iter().map(|node| node.id).collect();
+    // All initial nodes vote at first, but a placement cannot list that many. `meta_voters` reduces their number, and
+    // then records the actual voters.
+    let meta = nodes.iter().map(|node| node.id).take(MAX_VOTERS).collect();
     let nodes = nodes.into_iter().fold(Vec::new(), |mut known: Vec<Listed>, node| {
         let node = match known.iter().any(|other| other.name == node.name) {
             true => NodeInfo { name: fallback_name(&node), ..node },
