@@ -94,7 +94,7 @@ export class Client {
     const client = new Client(options, dial);
     const [link, deadlineMs] = [client.#link, client.#deadlineMs];
     const giveUp = (): void => {
-      const advice = "check that the URL is the address of a router's web client";
+      const advice = 'check that the URL is the address of the web client, and that its certificate is trusted';
       const message = `no session within ${deadlineMs} ms (${link.lastFailure}): ${advice}`;
       link.end(new HansardError('unreachable', message));
     };
