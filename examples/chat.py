@@ -1,112 +1,62 @@
-"""A Hansard client in 100 lines, using only the Python standard library. See docs/integrate/tutorial.md.
+"""A terminal chat client that uses the Python SDK. See docs/integrate/python.md.
 
-    HANSARD_TOKEN=… python3 examples/chat.py ROOM ws://127.0.0.1:7501/v1/connect
+Set HANSARD_URL and HANSARD_TOKEN, and run it with `python3 chat.py ROOM`, where ROOM is a name or an id. It prints the
+room's events, sends each line of standard input, and exits when the input has ended and every line has a response.
+"""
 
-Sends each line of standard input to the room and prints the room's events. If the connection fails, it resumes at
-another router without losing or duplicating messages. It exits when input has ended and every send has a response."""
-import base64
-import json
-import os
-import random
-import secrets
-import select
-import socket
-import ssl
+import asyncio
+import re
 import sys
-import time
-import urllib.parse
-import uuid
+import threading
+from concurrent.futures import Future
+from typing import BinaryIO
 
-RETRYABLE = {1, 2, 4, 8, 10, 13, 14}  # gRPC codes after which the frame is resent
+import hansard
 
-
-class Session:
-    """A minimal WebSocket connection that carries one JSON frame per message."""
-    def __init__(self, url):
-        at = urllib.parse.urlsplit(url)
-        self.sock = socket.create_connection((at.hostname, at.port or (443 if at.scheme == "wss" else 80)), 10)
-        if at.scheme == "wss":
-            self.sock = ssl.create_default_context().wrap_socket(self.sock, server_hostname=at.hostname)
-        key, self.buffer = base64.b64encode(secrets.token_bytes(16)).decode(), b""
-        self.sock.sendall(f"GET {at.path} HTTP/1.1\r\nHost: {at.netloc}\r\nUpgrade: websocket\r\n"
-                          f"Connection: Upgrade\r\nSec-WebSocket-Version: 13\r\nSec-WebSocket-Key: {key}\r\n"
-                          f"Sec-WebSocket-Protocol: hansard.v1.json\r\n\r\n".encode())
-        while b"\r\n\r\n" not in self.buffer:
-            self.read()
-        head, _, self.buffer = self.buffer.partition(b"\r\n\r\n")
-        if b" 101 " not in head:
-            raise ConnectionError(head.decode())
-
-    def read(self):
-        if not (more := self.sock.recv(65536)):
-            raise ConnectionError("the connection was closed")
-        self.buffer += more
-
-    def write(self, opcode, data):
-        size, mask = len(data), secrets.token_bytes(4)
-        size = bytes([128 | size]) if size < 126 else b"\xfe" + size.to_bytes(2, "big")
-        self.sock.sendall(bytes([128 | opcode]) + size + mask + bytes(b ^ mask[at % 4] for at, b in enumerate(data)))
-
-    def send(self, **frame):
-        self.write(1, json.dumps(frame).encode())
-
-    def frames(self):
-        """Yields the received frames as (kind, fields), and answers the router's Pings."""
-        while len(self.buffer) > 1:
-            size, start = self.buffer[1] & 127, 2
-            if size > 125:
-                start = 4 if size == 126 else 10
-                size = int.from_bytes(self.buffer[2:start], "big")
-            if len(self.buffer) < start + size:
-                return
-            opcode, data, self.buffer = self.buffer[0] & 15, self.buffer[start:start + size], self.buffer[start + size:]
-            if opcode == 1:
-                yield next(iter(json.loads(data).items()))
-            elif opcode == 9:
-                self.write(10, data)
+# A terminal would execute these characters, and a line break would let a user forge another user's line.
+CONTROL_CHARACTERS = re.compile(r"[\x00-\x1f\x7f-\x9f]")
 
 
-def chat(room, urls, token):
-    cursor, unanswered, typed, typing = 0, {}, b"", True
-    while typing or unanswered:
+async def show(client: hansard.Client, room: str) -> None:
+    async for event in client.follow(room):
+        text = CONTROL_CHARACTERS.sub(lambda found: repr(found[0])[1:-1], event.text or event.kind)
+        print(event.seq, event.sender, text, flush=True)
+
+
+async def read_line(stdin: BinaryIO) -> bytes:
+    # Unlike asyncio.to_thread, a daemon thread does not keep the program from exiting while it waits for input.
+    line: Future[bytes] = Future()
+    line.set_running_or_notify_cancel()
+    threading.Thread(target=lambda: line.set_result(stdin.readline()), daemon=True).start()
+    return await asyncio.wrap_future(line)
+
+
+async def send_lines(client: hansard.Client, room: str, stdin: BinaryIO) -> None:
+    while line := await read_line(stdin):
         try:
-            session, last_received, welcome = Session(urls[0]), time.monotonic(), False
-            session.send(hello={"token": token, "agent": "chat/1", "cursors": [{"room": room, "afterSeq": cursor}]})
-            while typing or unanswered:
-                ready = select.select([session.sock] + [0] * (typing and welcome), [], [], 1)[0]
-                if 0 in ready:
-                    more = os.read(0, 65536)
-                    typing, (*lines, typed) = bool(more), (typed + more).split(b"\n")
-                    for text in filter(None, lines):
-                        send = {"requestId": str(uuid.uuid4()), "room": room, "text": text.decode(errors="replace")}
-                        unanswered[send["requestId"]] = send
-                        session.send(send=send)
-                if session.sock in ready:
-                    session.read()
-                    last_received = time.monotonic()
-                elif time.monotonic() > last_received + 60:
-                    raise ConnectionError("received nothing from the router for 60 s")
-                for kind, frame in session.frames():
-                    status = frame.get("status", {})
-                    if kind == "welcome":
-                        welcome, urls = True, urls + [url for url in frame.get("alternates", []) if url not in urls]
-                        for send in unanswered.values():
-                            session.send(send=send)
-                    elif kind in ("event", "gap") and int(frame.get("seq", frame.get("toSeq"))) > cursor:
-                        cursor = int(frame.get("seq", frame.get("toSeq")))
-                        print(cursor, frame.get("sender"), frame.get("text", frame.get("kind", kind)), flush=True)
-                    elif "requestId" in frame and status.get("code") in RETRYABLE:
-                        time.sleep(0.1)
-                        session.send(send=unanswered[frame.get("requestIdAsSent", frame["requestId"])])
-                    elif "requestId" in frame:  # acked, or permanently refused
-                        del unanswered[frame.get("requestIdAsSent", frame["requestId"])]
-                        print(end=f"refused: {status['message']}\n" if status else "", file=sys.stderr)
-                    elif status and (kind != "reconnect" or status["code"] == 16):
-                        sys.exit(status["message"])  # no access to the room, or a new token is needed
-        except OSError as error:
-            print(f"{urls[0]}: {error}; trying the next router", file=sys.stderr)
-            urls = urls[1:] + urls[:1]
-            time.sleep(random.uniform(0.05, 1))
+            if text := line.rstrip(b"\r\n").decode():
+                await client.send(room, text)
+        except (hansard.RefusedError, hansard.InvalidError, UnicodeError) as error:
+            print(f"not sent: {error}", file=sys.stderr)
 
 
-chat(sys.argv[1], sys.argv[2:], os.environ["HANSARD_TOKEN"])
+async def chat(name: str, stdin: BinaryIO) -> None:
+    async with hansard.Client() as client, asyncio.TaskGroup() as tasks:
+        room = await client.find_room(name)
+        showing = tasks.create_task(show(client, room.id))
+        await send_lines(client, room.id, stdin)
+        showing.cancel()
+
+
+if len(sys.argv) != 2:
+    sys.exit("usage: chat.py ROOM")
+failure = None
+try:
+    # Unbuffered, because a buffered reader would hold a lock that the interpreter needs when it exits.
+    with open(sys.stdin.fileno(), "rb", buffering=0, closefd=False) as stdin:
+        asyncio.run(chat(sys.argv[1], stdin))
+except* hansard.HansardError as errors:
+    failure = str(errors.exceptions[0])
+except* KeyboardInterrupt:
+    pass
+sys.exit(failure)

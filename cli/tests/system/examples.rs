@@ -1,4 +1,4 @@
-//! Runs the programs in `examples/`.
+//! Runs `examples/raw_client.py`, the example that uses no SDK.
 
 use std::{
     io::{BufRead, BufReader, Write},
@@ -24,7 +24,7 @@ async fn example_client_misses_nothing_when_its_router_is_killed() {
     alice.invite(&room, &bob, Role::Member).await;
     let router = ExtraRouter::start(cluster, &[]);
 
-    let example = Path::new(env!("CARGO_MANIFEST_DIR")).parent().unwrap().join("examples/chat.py");
+    let example = Path::new(env!("CARGO_MANIFEST_DIR")).parent().unwrap().join("examples/raw_client.py");
     let mut client = Command::new("python3");
     client.arg(example).arg(&room).arg(&router.router.ws).env("HANSARD_TOKEN", cluster.token("bob"));
     let mut client = client.stdin(Stdio::piped()).stdout(Stdio::piped()).spawn().expect("python3");
