@@ -1,5 +1,6 @@
 #!/usr/bin/env bash
-# Backs up a cluster to a real S3 server, and restores it from there. Usage: scripts/s3.sh HANSARD
+# Backs up a cluster to a real S3 server, whole and in two parts, and restores it from each backup.
+# Usage: scripts/s3.sh HANSARD
 #
 # The server is SeaweedFS. It listens only on loopback, with telemetry disabled.
 set -euo pipefail
@@ -42,25 +43,45 @@ dev() { # DATA: starts a cluster in DATA, and exports its router address and a t
     HANSARD_TOKEN=$(ready 'ready["tokens"]["alice"]')
     export HANSARD_ROUTER HANSARD_TOKEN
 }
+stop_dev() {
+    kill "${started[-1]}"
+    wait "${started[-1]}" || true
+    unset 'started[-1]'
+}
 
 store='s3://chat/backups?region=us-east-1&endpoint=http://127.0.0.1:18333'
+parts=${store/backups/parts}
+create() { "$hansard" backup create --config "$scratch/old/dev/worker.toml" "$@"; }
 dev "$scratch/old"
 "$hansard" room create kept >/dev/null
 "$hansard" send kept "one" >/dev/null
-"$hansard" backup create --store "$store" --config "$scratch/old/dev/worker.toml"
+create --store "$store"
+create --store "$parts" --part 0/2
+if "$hansard" backup verify --store "$parts" --scratch "$scratch" 2>"$scratch/refused"; then
+    echo "a backup without its second part passed as complete" >&2
+    exit 1
+fi
+grep -q "is incomplete" "$scratch/refused"
+create --store "$parts" --part 1/2
 "$hansard" send kept "two" >/dev/null
-"$hansard" backup create --store "$store" --config "$scratch/old/dev/worker.toml"
-kill "${started[1]}"
-wait "${started[1]}" || true
+create --store "$store"
+create --store "$parts" --part 0/2
+create --store "$parts" --part 1/2 --keep 30d
+stop_dev
 if AWS_SECRET_ACCESS_KEY=wrong "$hansard" backup list --store "$store" 2>"$scratch/refused"; then
     echo "the bucket accepted a wrong key" >&2
     exit 1
 fi
 ! grep -q wrong "$scratch/refused" || { echo "the error message reveals the key" >&2; exit 1; }
 [ "$("$hansard" backup list --store "$store" --output json | wc -l)" = 2 ]
-"$hansard" backup verify --store "$store" --scratch "$scratch"
-mkdir -p "$scratch/new"
-"$hansard" backup restore --store "$store" --by Ann --by Bob --name node1 --data "$scratch/new/node1"
-dev "$scratch/new"
-"$hansard" history kept | tee "$scratch/history"
-grep -q one "$scratch/history" && grep -q two "$scratch/history"
+[ "$("$hansard" backup list --store "$parts" --output json | wc -l)" = 4 ]
+for place in "$store" "$parts"; do
+    new=$(mktemp -d -p "$scratch")
+    "$hansard" backup verify --store "$place" --scratch "$scratch"
+    "$hansard" backup restore --store "$place" --by Ann --by Bob --name node1 --data "$new/node1"
+    dev "$new"
+    "$hansard" history kept | tee "$scratch/history"
+    grep -q one "$scratch/history"
+    grep -q two "$scratch/history"
+    stop_dev
+done
