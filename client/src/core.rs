@@ -83,6 +83,8 @@ pub(crate) struct Core {
     pub(crate) signals: broadcast::Sender<connect_response::Frame>,
     /// The nonce of the newest pong.
     pub(crate) pongs: watch::Sender<u64>,
+    /// Changes when a session is established, and when the client ends.
+    pub(crate) session_changes: watch::Sender<()>,
     pub(crate) provisional: Provisional,
     max_follows: usize,
     follow_buffer: usize,
@@ -98,6 +100,7 @@ impl Core {
             deadlines: Notify::new(),
             signals: broadcast::channel(SIGNAL_BUFFER).0,
             pongs: watch::Sender::default(),
+            session_changes: watch::Sender::default(),
             provisional: Provisional::new(),
             max_follows: config.max_follows,
             follow_buffer: config.follow_buffer.max(4),
@@ -229,6 +232,7 @@ impl Core {
         drop(state);
         self.sends.close();
         self.calls.close();
+        self.session_changes.send_replace(());
         self.wake_driver.notify_one();
         self.deadlines.notify_one();
     }
@@ -292,6 +296,7 @@ impl Core {
             state.outbox.push_back(Outbound::Request(key));
         }
         state.wake();
+        self.session_changes.send_replace(());
     }
 
     pub(crate) fn offline(&self) {

@@ -9,6 +9,8 @@ use std::{
     },
 };
 
+use sha2::{Digest, Sha256};
+
 use crate::rng;
 
 /// The number of low bits that hold a counter. The higher bits are random, and chosen once per process.
@@ -36,6 +38,13 @@ impl RequestId {
         let count = COUNT.fetch_add(1, Ordering::Relaxed);
         assert!(count >> COUNTER_BITS == 0, "a process never exhausts its request id counter");
         Self(process << COUNTER_BITS | u128::from(count))
+    }
+
+    /// Derives the id of a bot's reply number `n` (from 0) to message `seq`. `room` must be in canonical form. All SDKs
+    /// use this derivation, and it must never change: a restarted bot would reply again.
+    pub fn for_reply(room: &str, seq: u64, n: u32) -> Self {
+        let digest: [u8; 32] = Sha256::digest(format!("hansard.reply.v1:{room}:{seq}:{n}")).into();
+        Self::from_bytes(digest.first_chunk().expect("a digest is longer than an id"))
     }
 
     /// Returns the id's bytes in big-endian order, as in its text form.
@@ -98,6 +107,11 @@ mod tests {
         assert_eq!(RequestId(0x0a0b).to_string(), format!("{:032x}", 0x0a0b));
         let uuid = "0A0b0c0d-0000-1111-2222-333344445555";
         assert_eq!(canonical(uuid).unwrap(), "0a0b0c0d000011112222333344445555");
+    }
+
+    #[test]
+    fn reply_id_matches_the_other_sdks() {
+        assert_eq!(RequestId::for_reply(&"1".repeat(32), 42, 1).to_string(), "a08cd798bc40aa534de14f65db93b361");
     }
 
     #[test]

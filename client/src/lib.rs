@@ -6,6 +6,7 @@
 //!   loses them: see [`Client::settled`].
 //! - [`Client::follow`] delivers a room's events and gaps in order, exactly once, across reconnects. It reports any
 //!   missing seqs.
+//! - [`Bot`] calls a handler for each message, and posts each of its replies exactly once, even across restarts.
 //! - If there are routers at several sites, the session moves to the site with the lowest latency.
 //! - All buffers are bounded. A slow reader blocks neither other follows nor sends.
 //! - [`wire`] provides low-level sessions, for load generators that hold very many.
@@ -16,6 +17,7 @@ mod addresses;
 mod as_of;
 mod audit;
 mod backoff;
+mod bot;
 mod calls;
 mod change;
 mod checkpoints;
@@ -60,6 +62,7 @@ use std::sync::{Mutex, MutexGuard, PoisonError};
 
 pub use accounts::Issued;
 pub use as_of::AsOf;
+pub use bot::{Bot, HandlerError, Incoming};
 pub use checkpoints::HistoryError;
 pub use client::{Client, Receipt, Stats};
 pub use config::{Config, Connector, Io, IoFuture, Token, TokenFuture};

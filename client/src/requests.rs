@@ -17,7 +17,11 @@ use crate::{
 
 /// The server's error reason for a request id that is reused for a different request
 /// (`docs/integrate/protocol-reference.md`).
-const REQUEST_REUSED: &str = "REQUEST_REUSED";
+pub(crate) const REQUEST_REUSED: &str = "REQUEST_REUSED";
+
+/// The largest frame that a router accepts. It ends a session that sends a larger one, so resending such a frame would
+/// disrupt all other requests.
+const MAX_FRAME_BYTES: usize = 64 << 10;
 
 /// Identifies a request within a session.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
@@ -72,8 +76,8 @@ pub(crate) struct Requests {
 }
 
 impl Requests {
-    /// Tracks a request until it is settled or abandoned. Fails if its id is already in flight, or is still reserved
-    /// for a different request.
+    /// Tracks a request until it is settled or abandoned. Fails if it is too large, or if its id is already in flight
+    /// or still reserved for a different request.
     pub(crate) fn insert(
         &mut self,
         key: Key,
@@ -81,6 +85,9 @@ impl Requests {
         request_id: Option<String>,
         deadline: Instant,
     ) -> Result<oneshot::Receiver<Outcome>, ClientError> {
+        if frame.len() > MAX_FRAME_BYTES {
+            return Err(too_large(frame.len()));
+        }
         let Entry::Vacant(slot) = self.pending.entry(key) else {
             return Err(ClientError::Invalid("a request with this id is already in flight".into()));
         };
@@ -237,6 +244,12 @@ fn reused() -> ClientError {
     ClientError::Refused(Box::new(Detail::local(REQUEST_REUSED, message)))
 }
 
+fn too_large(bytes: usize) -> ClientError {
+    let message = format!("the request has {bytes} bytes, but the limit is {MAX_FRAME_BYTES}; nothing was sent");
+    let detail = Detail::local(reason::FRAME_TOO_LARGE, message);
+    ClientError::Refused(Box::new(Detail { code: tonic::Code::InvalidArgument as i32, ..detail }))
+}
+
 /// Returns the id with which the caller can retry the request.
 fn request_id(key: Key, call_request_id: Option<String>) -> Option<String> {
     match key {
@@ -268,6 +281,15 @@ mod tests {
     use tonic::Code;
 
     use super::*;
+
+    #[test]
+    fn frame_above_the_routers_limit_is_refused_without_being_sent() {
+        let mut requests = Requests::default();
+        let mut insert = |call, bytes| requests.insert(Key::Call(call), vec![0; bytes].into(), None, Instant::now());
+        assert!(insert(1, MAX_FRAME_BYTES).is_ok());
+        assert_eq!(insert(2, MAX_FRAME_BYTES + 1).unwrap_err().reason(), Some("FRAME_TOO_LARGE"));
+        assert_eq!(requests.len(), 1);
+    }
 
     #[tokio::test]
     async fn deadline_after_retryable_error_gives_unknown_outcome() {
