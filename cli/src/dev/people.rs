@@ -72,10 +72,12 @@ pub(super) async fn environment(data: &Path, person: &str, office: Option<&str>)
         ))
     })?;
     let ports = serde_json::from_slice(&ports)?;
-    let routers = match office_of(&layout, person, office)? {
-        Some(office) => routers(&ports, office).into_iter().take(1).collect(),
-        None => routers(&ports, names().position(|name| name == person).unwrap_or(0)),
+    let office = office_of(&layout, person, office)?;
+    let urls_of = |port: &str| match office {
+        Some(office) => router_urls(&ports, port, office).into_iter().take(1).collect(),
+        None => router_urls(&ports, port, names().position(|name| name == person).unwrap_or(0)),
     };
+    let routers: Vec<String> = urls_of("grpc");
     // A name that contains a slash cannot be a token file's name.
     let stored = if person.contains('/') { None } else { text::read(&layout.token(person)).ok() };
     let token = match stored {
@@ -84,6 +86,8 @@ pub(super) async fn environment(data: &Path, person: &str, office: Option<&str>)
     };
     let (urls, token) = (routers.join(","), token.trim());
     let mut lines = format!("export HANSARD_ROUTER={}\nexport HANSARD_TOKEN={}", shell_word(&urls), shell_word(token));
+    // The Python and TypeScript SDKs connect to the web port.
+    lines.push_str(&format!("\nexport HANSARD_URL={}", shell_word(&urls_of("ws").join(","))));
     if let Some(directory) = directory_missing_from_path() {
         lines.push_str(&format!("\nexport PATH={}:\"$PATH\"", shell_word(&directory)));
     }
@@ -125,10 +129,10 @@ async fn register_and_issue_token(layout: &Layout, routers: &[String], person: &
     Ok(issue(&key, &grant, now_s())?.text)
 }
 
-fn routers(ports: &Ports, first: usize) -> Vec<String> {
+fn router_urls(ports: &Ports, port: &str, first: usize) -> Vec<String> {
     let urls = ports.iter().filter(|(name, _)| name.starts_with("router")).filter_map(|(name, process_ports)| {
         let ordinal: u32 = name.trim_start_matches("router").parse().ok()?;
-        Some((ordinal, format!("http://127.0.0.1:{}", process_ports.get("grpc")?)))
+        Some((ordinal, format!("http://127.0.0.1:{}", process_ports.get(port)?)))
     });
     let mut urls: Vec<(u32, String)> = urls.collect();
     urls.sort();
@@ -156,7 +160,8 @@ mod tests {
         assert!(environment(directory.path(), "alice", None).await.unwrap_err().to_string().contains("--data"));
         files::private_directory(&layout.dev()).unwrap();
         let tokens = issue_tokens(&layout).unwrap();
-        let ports = r#"{"node1":{"rpc":1},"router1":{"grpc":11},"router10":{"grpc":13},"router2":{"grpc":12}}"#;
+        let ports =
+            r#"{"node1":{"rpc":1},"router1":{"grpc":11,"ws":21},"router10":{"grpc":13},"router2":{"grpc":12,"ws":22}}"#;
         std::fs::write(layout.ports(), ports).unwrap();
         let lines = environment(directory.path(), "bob", None).await.unwrap();
         let value_of = |lines: &str, name: &str| {
@@ -164,6 +169,7 @@ mod tests {
             words.into_iter().find_map(|shell_word| shell_word.strip_prefix(name).map(str::to_owned)).unwrap()
         };
         assert_eq!(value_of(&lines, "HANSARD_ROUTER="), "http://127.0.0.1:12,http://127.0.0.1:13,http://127.0.0.1:11");
+        assert_eq!(value_of(&lines, "HANSARD_URL="), "http://127.0.0.1:22,http://127.0.0.1:21");
         assert_eq!(value_of(&lines, "HANSARD_TOKEN="), tokens["bob"]);
         // Remove the routers, because otherwise the test would connect to them to register the new user.
         std::fs::write(layout.ports(), "{}").unwrap();

@@ -11,8 +11,8 @@ use serde_json::{Map, Value};
 use super::table::Table;
 
 /// Environment variables that belong to other commands, and so are not reported as unknown settings.
-const OTHER_COMMANDS_VARS: [&str; 10] =
-    ["cluster_key", "config", "router", "token", "token_file", "ca", "output", "gen", "files", "site_files"];
+const OTHER_COMMANDS_VARS: [&str; 11] =
+    ["cluster_key", "config", "router", "url", "token", "token_file", "ca", "output", "gen", "files", "site_files"];
 
 /// Merges the layers. Flags override the environment, which overrides the file, even if they use different names for a
 /// renamed setting.
