@@ -10,6 +10,16 @@ use anyhow::Context;
 
 /// Folders that contain no project sources.
 const SKIPPED: [&str; 4] = [".git", "target", "data", "node_modules"];
+/// The compiler output of the TypeScript SDK, which is not checked in.
+const BUILD_OUTPUT: [&str; 2] = ["sdk/typescript/dist", "sdk/typescript/build"];
+/// The folders that `make gen` writes from the `.proto` files.
+const GENERATED: [&str; 3] = ["/src/gen/", "sdk/python/hansard/v1/", "sdk/python/hansard/_generated/"];
+
+/// Returns whether a file is generated code. The style checks skip it: it cannot be edited, its source is checked
+/// instead, and other checks fail if it differs from the generator's output.
+pub fn is_generated(path: &str) -> bool {
+    GENERATED.iter().any(|folder| path.contains(folder))
+}
 
 /// Text files, keyed by their `/`-separated path relative to the root.
 #[derive(Debug, Default, Clone)]
@@ -56,7 +66,7 @@ impl Tree {
         for entry in entries {
             let path = entry?.path();
             let name = path.file_name().unwrap_or_default().to_string_lossy();
-            if SKIPPED.contains(&name.as_ref()) {
+            if SKIPPED.contains(&name.as_ref()) || BUILD_OUTPUT.iter().any(|output| path == root.join(output)) {
                 continue;
             }
             if path.is_dir() {

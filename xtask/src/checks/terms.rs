@@ -2,7 +2,11 @@
 
 use std::collections::BTreeMap;
 
-use crate::{finding::Finding, markdown, source, tree::Tree};
+use crate::{
+    finding::Finding,
+    markdown, source,
+    tree::{Tree, is_generated},
+};
 
 /// The word list. Each line has the forms of a term, a tab, and what to write instead.
 const TERMS: &str = "xtask/terms.tsv";
@@ -27,7 +31,9 @@ pub fn check(tree: &Tree) -> Vec<Finding> {
     let test_files = source::test_files(tree);
     let mut findings = vec![];
     let files = EXTENSIONS.iter().flat_map(|extension| tree.with_extension(extension));
-    for (path, text) in files.filter(|(path, _)| !EXEMPT.iter().any(|exempt| path.contains(exempt))) {
+    for (path, text) in
+        files.filter(|(path, _)| !is_generated(path) && !EXEMPT.iter().any(|exempt| path.contains(exempt)))
+    {
         let is_test =
             path.split('/').any(|part| part == "tests") || test_files.iter().any(|test| path.starts_with(test));
         let text = rows(tree, FROZEN).fold(text.to_owned(), |text, (frozen, _)| text.replace(frozen, "name"));

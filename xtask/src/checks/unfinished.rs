@@ -1,6 +1,9 @@
 //! Checks that the code contains no markers of unfinished work and no ignored tests.
 
-use crate::{finding::Finding, tree::Tree};
+use crate::{
+    finding::Finding,
+    tree::{Tree, is_generated},
+};
 
 /// The forbidden markers, each with advice. They are written in two halves, so that this file passes its own check.
 const WORDS: [(&str, &str); 6] = [
@@ -18,7 +21,7 @@ const CODE: [&str; 6] = ["rs", "proto", "sh", "py", "toml", "yaml"];
 /// Checks all code, comments included.
 pub fn check(tree: &Tree) -> Vec<Finding> {
     let files = CODE.iter().flat_map(|extension| tree.with_extension(extension));
-    let own = files.filter(|(path, _)| !path.contains("/src/gen/"));
+    let own = files.filter(|(path, _)| !is_generated(path));
     own.flat_map(|(path, text)| {
         text.lines().enumerate().flat_map(move |(index, line)| {
             let found = WORDS.iter().filter(move |(word, _)| line.contains(word));
