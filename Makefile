@@ -9,8 +9,9 @@ SHELL := /bin/bash
 export ROCKSDB ?= system
 ENV := source scripts/env.sh
 PROGRAMS := $${CARGO_TARGET_DIR:-target}/release
+SDKS := python typescript
 
-.PHONY: help deps deps-test deps-faults build dist up test faults nightly bench instructions properties fuzz sim seeded-bugs failpoints chaos upgrade k8s-test packages lint gen docs web fmt env
+.PHONY: help deps deps-test deps-faults build dist up test faults nightly bench instructions properties fuzz sim seeded-bugs failpoints chaos upgrade k8s-test packages sdk-packages lint gen docs web fmt env
 
 help: ## List the targets
 	@awk -F ':.*## ' '/^[a-z-]+:.*## / { gsub(/ [|] /, sprintf("\n%22s", ""), $$2); printf "  make %-12s %s\n", $$1, $$2 }' Makefile
@@ -21,6 +22,7 @@ deps: ## Install missing build dependencies
 deps-test: ## Install test dependencies, so that `make test` needs neither root nor network access
 	@scripts/deps.sh build test
 	@scripts/tools.sh all >/dev/null
+	@for sdk in $(SDKS); do sdk/$$sdk/run.sh installed; done
 
 deps-faults: ## Install the dependencies of `make faults`
 	@scripts/deps.sh build test faults
@@ -81,16 +83,22 @@ k8s-test: deps-faults ## Test on a real Kubernetes cluster (needs root) | ONLY=s
 	@$(ENV) && scripts/cargo.sh build --bin hansard --bin hansard-chaos --bin hansard-checker && \
 		exec tests/kubernetes/run.sh "$(PROGRAMS)" $(ONLY)
 
-packages: $(if $(HANSARD),,dist) ## Build the Debian package and container image, and test both on a bare Debian (needs root) | HANSARD=existing binary skips `make dist`; INSTALL=1 also tests `cargo install` from git
+packages: $(if $(HANSARD),,dist) ## Build and test the Debian package, the container image and the SDK packages (needs root) | HANSARD=existing binary skips `make dist`; INSTALL=1 also tests `cargo install` from git
 	@$(ENV) && scripts/deps.sh packages && INSTALL=$(INSTALL) exec scripts/packages.sh "$(or $(HANSARD),$${CARGO_TARGET_DIR:-target}/dist/hansard)" target/packages
+	@$(ENV) && $(MAKE) --no-print-directory sdk-packages HANSARD="$(or $(HANSARD),$${CARGO_TARGET_DIR:-target}/dist/hansard)"
+
+sdk-packages: $(if $(HANSARD),,build) ## Build the Python wheel and the npm tarball, and test both outside the checkout | HANSARD=existing binary skips `make build`
+	@$(ENV) && scripts/deps.sh sdk && exec scripts/sdk_packages.sh "$(or $(HANSARD),$(PROGRAMS)/hansard)" target/packages
 
 lint: deps-test ## Check formatting, types, lints, licences, manifests, the manual and the built web client
 	@$(ENV) && exec scripts/suites.py make lint
 
-gen: deps ## Regenerate the protobuf code, the reference pages of the manual, and the Helm chart
+gen: deps ## Regenerate the protobuf code, the SDKs' generated code, the reference pages of the manual, and the Helm chart
 	@$(ENV) && HANSARD_GEN=1 scripts/cargo.sh test --test generated --test protocol_doc
+	@scripts/deps.sh sdk && scripts/openapi/generate.py
 	@$(ENV) && HANSARD_GEN=1 scripts/cargo.sh test --bin hansard up_to_date
 	@deploy/helm/render.sh
+	@scripts/deps.sh sdk && for sdk in $(SDKS); do sdk/$$sdk/run.sh generate; done
 
 docs: ## Render the manual as a searchable site into target/docs
 	@$(ENV) && scripts/docs.sh

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # Installs missing system packages. It needs root only if a package is missing.
-# Usage: scripts/deps.sh build|test|faults|bench|packages…
+# Usage: scripts/deps.sh build|test|faults|bench|packages|sdk…
 set -euo pipefail
 
 packages=()
@@ -16,6 +16,11 @@ want_any() { # PACKAGE FILE...: adds PACKAGE unless one of the files exists
     done
     packages+=("$package")
 }
+want_npm_and_venv() {
+    want npm npm
+    want python3 python3
+    python3 -c 'import ensurepip, venv' 2>/dev/null || packages+=(python3-venv)
+}
 
 for purpose in "$@"; do
     case $purpose in
@@ -30,10 +35,10 @@ for purpose in "$@"; do
         ;;
     test)
         # scripts/tools.sh downloads the tools that Debian lacks, and those that must not be installed system-wide.
-        want npm npm
-        want python3 python3
+        want_npm_and_venv
         want curl curl
-        python3 -c 'import ensurepip, venv' 2>/dev/null || packages+=(python3-venv)
+        # Creates certificates for the SDKs' tests.
+        want openssl openssl
         want /bin/kill procps
         # Browsers for the web client's tests, and fonts for its screenshots.
         want chromium chromium
@@ -64,6 +69,9 @@ for purpose in "$@"; do
         # For the Kubernetes tests.
         want debootstrap debootstrap
         want openssl openssl
+        ;;
+    sdk)
+        want_npm_and_venv
         ;;
     bench | packages)
         want python3 python3
