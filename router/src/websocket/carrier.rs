@@ -11,7 +11,7 @@ use hansard_router_base::reason;
 use hansard_router_session::codec::{ClientFrame, Codec, FrameFault};
 use hansard_router_session::session::End;
 use hansard_runtime::net::BoxIo;
-use tokio::io::{AsyncRead, ReadBuf};
+use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
 use tokio_tungstenite::tungstenite::protocol::frame::coding::{CloseCode, Control, Data, OpCode};
 
 use super::reader::{Message, Reader, Violation};
@@ -22,6 +22,19 @@ use crate::connection::{Disconnected, Transport};
 const MAX_CLOSE_REASON: usize = 120;
 /// The size of the stack buffer for one socket read, in bytes. It fits one TLS record.
 const READ_BYTES: usize = 16 << 10;
+/// The most input that is discarded after a violation, in bytes. It is several times the largest message that is read.
+const DISCARD_BYTES: u32 = 4 << 20;
+
+/// The progress of closing a connection after a violation.
+///
+/// Closing a socket with unread input resets the connection, which can destroy the close frame before the client has
+/// read it. The server therefore ends its own direction first, and discards input until the client closes too.
+#[derive(Clone, Copy)]
+enum Linger {
+    No,
+    ShutDown,
+    Discard,
+}
 
 /// The server's end of a WebSocket. It holds no buffer while idle.
 pub(super) struct WebSocket {
@@ -31,6 +44,10 @@ pub(super) struct WebSocket {
     writer: Writer,
     /// Whether a pong still needs flushing. The session is unaware of pongs, and so would not flush it.
     owes_pong: bool,
+    /// The violation that stopped the reader. It determines the close code.
+    violation: Option<Violation>,
+    linger: Linger,
+    discarded: u32,
 }
 
 impl WebSocket {
@@ -38,7 +55,8 @@ impl WebSocket {
     pub(super) fn new(socket: BoxIo, early: &[u8], codec: Codec) -> Self {
         let mut reader = Reader::default();
         reader.add(early);
-        Self { socket, codec, reader, writer: Writer::default(), owes_pong: false }
+        let writer = Writer::default();
+        Self { socket, codec, reader, writer, owes_pong: false, violation: None, linger: Linger::No, discarded: 0 }
     }
 
     /// Polls for the next message. Returns `None` if the connection has ended or failed.
@@ -81,15 +99,36 @@ impl WebSocket {
 
     /// Echoes a close frame, unless its code is one that may not be sent.
     fn echo_close(&mut self, payload: &[u8]) {
-        match payload.first_chunk().map(|code| CloseCode::from(u16::from_be_bytes(*code))) {
-            Some(code) if !code.is_allowed() => self.add_close(CloseCode::Protocol, "Protocol violation"),
-            _ => _ = self.writer.add(OpCode::Control(Control::Close), payload),
+        // The codes of RFC 6455, section 7.4, and of IANA's registry. The library's list lacks 1014.
+        match payload.first_chunk().map(|code| u16::from_be_bytes(*code)) {
+            None | Some(1000..=1003 | 1007..=1014 | 3000..=4999) => {
+                self.writer.add(OpCode::Control(Control::Close), payload);
+            }
+            Some(_) => self.add_close(CloseCode::Protocol, "Protocol violation"),
         }
     }
 
     fn add_close(&mut self, code: CloseCode, reason: &str) {
         let payload = [&u16::from(code).to_be_bytes(), reason.as_bytes()].concat();
         self.writer.add(OpCode::Control(Control::Close), &payload);
+    }
+
+    /// Returns `Ready` once the socket may be dropped; see [`Linger`]. The driver limits how long this takes.
+    #[cold]
+    fn poll_linger(&mut self, cx: &mut Context<'_>) -> Poll<Result<(), Disconnected>> {
+        if matches!(self.linger, Linger::ShutDown) {
+            ready!(Pin::new(&mut self.socket).poll_shutdown(cx)).map_err(|_| Disconnected)?;
+            self.linger = Linger::Discard;
+        }
+        while self.discarded < DISCARD_BYTES {
+            let mut space = [const { MaybeUninit::uninit() }; READ_BYTES];
+            let mut read = ReadBuf::uninit(&mut space);
+            if ready!(Pin::new(&mut self.socket).poll_read(cx, &mut read)).is_err() || read.filled().is_empty() {
+                break;
+            }
+            self.discarded += read.filled().len() as u32;
+        }
+        Poll::Ready(Ok(()))
     }
 
     fn flush_pong(&mut self, cx: &mut Context<'_>) {
@@ -103,7 +142,10 @@ impl Transport for WebSocket {
         self.flush_pong(cx);
         let frame = match ready!(self.poll_message(cx)) {
             Some(Ok(message)) => self.frame_of(message),
-            Some(Err(violation)) => fault_of(violation).map(Err),
+            Some(Err(violation)) => {
+                self.violation = Some(violation);
+                Some(Err(fault_of(violation)))
+            }
             None => None,
         };
         self.flush_pong(cx);
@@ -128,7 +170,11 @@ impl Transport for WebSocket {
     }
 
     fn poll_flush(&mut self, cx: &mut Context<'_>) -> Poll<Result<(), Disconnected>> {
-        self.writer.poll_flush(cx, &mut self.socket).map_err(|_| Disconnected)
+        ready!(self.writer.poll_flush(cx, &mut self.socket)).map_err(|_| Disconnected)?;
+        match self.linger {
+            Linger::No => Poll::Ready(Ok(())),
+            Linger::ShutDown | Linger::Discard => self.poll_linger(cx),
+        }
     }
 
     fn close(&mut self, end: &End) {
@@ -140,10 +186,15 @@ impl Transport for WebSocket {
         let code = match reason.as_str() {
             "" => CloseCode::Normal,
             reason::FRAME_TOO_LARGE => CloseCode::Size,
+            reason::FRAME_MALFORMED if self.violation == Some(Violation::Protocol) => CloseCode::Protocol,
+            reason::FRAME_MALFORMED if self.violation == Some(Violation::NotUtf8) => CloseCode::Invalid,
             _ if end.should_reconnect() => CloseCode::Away,
             _ => CloseCode::Policy,
         };
         self.add_close(code, &reason.chars().take(MAX_CLOSE_REASON).collect::<String>());
+        if self.violation.is_some() {
+            self.linger = Linger::ShutDown;
+        }
     }
 }
 
@@ -151,12 +202,15 @@ fn wrong_kind(wanted: &str) -> FrameFault {
     FrameFault::Malformed(format!("this subprotocol accepts {wanted} only"), FrameIds::default())
 }
 
-/// Converts a violation to the fault that ends the session. A protocol violation closes it without any response.
-fn fault_of(violation: Violation) -> Option<FrameFault> {
+/// Converts a violation to the fault that ends the session.
+fn fault_of(violation: Violation) -> FrameFault {
     match violation {
-        Violation::TooLarge => Some(FrameFault::TooLarge),
-        Violation::NotUtf8 => Some(FrameFault::Broken("a text message is not UTF-8".to_owned())),
-        Violation::Protocol => None,
+        Violation::TooLarge => FrameFault::TooLarge,
+        Violation::NotUtf8 => FrameFault::Broken("a text message or a close reason is not UTF-8".to_owned()),
+        Violation::Protocol => FrameFault::Broken(
+            "a WebSocket frame violates RFC 6455; check its mask, opcode, reserved bits, length and fragment order"
+                .to_owned(),
+        ),
     }
 }
 
@@ -216,9 +270,11 @@ mod tests {
 
     #[tokio::test]
     async fn close_is_echoed_and_nothing_is_sent_afterwards() {
-        let cases: [(&[u8], &[u8]); 3] = [
+        let cases: [(&[u8], &[u8]); 5] = [
             (b"", b"\x88\x00"),
             (b"\x03\xe9bye", b"\x88\x05\x03\xe9bye"),
+            (b"\x03\xf6", b"\x88\x02\x03\xf6"),
+            (b"\x03\xf7", b"\x88\x14\x03\xeaProtocol violation"),
             (b"\x03\xed", b"\x88\x14\x03\xeaProtocol violation"),
         ];
         for (payload, expected) in cases {

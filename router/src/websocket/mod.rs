@@ -11,7 +11,9 @@ use std::sync::Arc;
 
 use axum::Extension;
 use axum::extract::ws::{WebSocketUpgrade, rejection::WebSocketUpgradeRejection};
-use axum::http::header::{CONNECTION, SEC_WEBSOCKET_ACCEPT, SEC_WEBSOCKET_KEY, SEC_WEBSOCKET_PROTOCOL, UPGRADE};
+use axum::http::header::{
+    CONNECTION, SEC_WEBSOCKET_ACCEPT, SEC_WEBSOCKET_KEY, SEC_WEBSOCKET_PROTOCOL, SEC_WEBSOCKET_VERSION, UPGRADE,
+};
 use axum::http::{HeaderMap, HeaderValue, StatusCode};
 use axum::response::{IntoResponse, Response};
 use hansard_router_base::metrics::Carrier;
@@ -43,7 +45,8 @@ pub(crate) async fn connect(
             let text = format!(
                 "{rejection}. This is a WebSocket endpoint: connect with ws(s):// and subprotocol {JSON} or {PROTO}.\n"
             );
-            return (rejection.status(), text).into_response();
+            // RFC 6455, section 4.4: a client that asked for another version learns which one to use.
+            return (rejection.status(), [(SEC_WEBSOCKET_VERSION, "13")], text).into_response();
         }
     };
     let (codec, protocol) = match upgrade.selected_protocol() {

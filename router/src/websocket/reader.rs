@@ -10,7 +10,7 @@ use tokio_tungstenite::tungstenite::protocol::frame::coding::{Control, Data, OpC
 /// that limit.
 pub(super) const READ_BOUND: usize = 1 << 20;
 /// The maximum payload of a control frame, in bytes.
-const CONTROL_BYTES: usize = 125;
+const CONTROL_BYTES: u64 = 125;
 
 /// A complete WebSocket message.
 #[derive(Debug, PartialEq, Eq)]
@@ -51,8 +51,7 @@ impl Reader {
     pub(crate) fn take(&mut self) -> Result<Option<Message>, Violation> {
         while let Some((header, payload)) = self.frame()? {
             let message = match header.opcode {
-                OpCode::Control(kind) if header.is_final => Some(control(kind, payload)?),
-                OpCode::Control(_) => return Err(Violation::Protocol),
+                OpCode::Control(kind) => Some(control(kind, payload)?),
                 OpCode::Data(kind) => self.data(kind, header.is_final, payload)?,
             };
             if message.is_some() {
@@ -71,6 +70,9 @@ impl Reader {
         let Some((header, length)) = FrameHeader::parse(&mut cursor).map_err(|_| Violation::Protocol)? else {
             return Ok(None);
         };
+        if matches!(header.opcode, OpCode::Control(_)) && (length > CONTROL_BYTES || !header.is_final) {
+            return Err(Violation::Protocol);
+        }
         let length = usize::try_from(length).ok().filter(|length| *length <= READ_BOUND).ok_or(Violation::TooLarge)?;
         // The reserved bits must be zero, because no extension is ever negotiated.
         let mask = header.mask.filter(|_| !(header.rsv1 || header.rsv2 || header.rsv3)).ok_or(Violation::Protocol)?;
@@ -97,9 +99,13 @@ impl Reader {
         if so_far.len() + payload.len() > READ_BOUND {
             return Err(Violation::TooLarge);
         }
+        let checked = so_far.len();
         so_far.extend_from_slice(&payload);
         if is_final {
             return complete_message(kind, so_far.into()).map(Some);
+        }
+        if kind == Data::Text {
+            check_utf8_prefix(&so_far, checked)?;
         }
         self.fragments = Some((kind, so_far));
         Ok(None)
@@ -115,7 +121,6 @@ fn complete_message(kind: Data, payload: Bytes) -> Result<Message, Violation> {
 
 fn control(kind: Control, payload: Bytes) -> Result<Message, Violation> {
     match (kind, payload.len()) {
-        (_, length) if length > CONTROL_BYTES => Err(Violation::TooLarge),
         (Control::Ping, _) => Ok(Message::Ping(payload)),
         (Control::Pong, _) => Ok(Message::Pong),
         (Control::Close, 0) => Ok(Message::Close(payload)),
@@ -126,6 +131,16 @@ fn control(kind: Control, payload: Bytes) -> Result<Message, Violation> {
 
 fn check_utf8(text: &[u8]) -> Result<(), Violation> {
     str::from_utf8(text).map(drop).map_err(|_| Violation::NotUtf8)
+}
+
+/// Checks a text whose last character may be incomplete. Its first `checked` bytes have passed this check before.
+fn check_utf8_prefix(text: &[u8], checked: usize) -> Result<(), Violation> {
+    let is_continuation = |byte: &u8| byte & 0xc0 == 0x80;
+    let last_character = text[..checked].iter().rposition(|byte| !is_continuation(byte)).unwrap_or(0);
+    match str::from_utf8(&text[last_character..]) {
+        Err(error) if error.error_len().is_some() => Err(Violation::NotUtf8),
+        _ => Ok(()),
+    }
 }
 
 /// Unmasks a payload in four-byte words, which the compiler turns into vector instructions.
@@ -195,6 +210,14 @@ pub(super) mod tests {
     }
 
     #[test]
+    fn text_may_be_fragmented_at_every_byte() {
+        let text = "a\u{fc}\u{20ac}\u{1f600}";
+        let middle: Vec<u8> = text.bytes().flat_map(|byte| frame(0x00, &[byte])).collect();
+        let bytes = [frame(0x01, b""), middle, frame(0x80, b"")].concat();
+        assert_eq!(read(&bytes, 4_096), Ok(vec![Message::Text(text.into())]));
+    }
+
+    #[test]
     fn frames_that_violate_the_rfc_are_rejected() {
         use Violation::{NotUtf8, Protocol, TooLarge};
         let half = vec![0; READ_BOUND / 2 + 1];
@@ -212,7 +235,10 @@ pub(super) mod tests {
             ("a text", frame(0x81, b"\xff"), NotUtf8),
             ("a text in fragments", [frame(0x01, b"a"), frame(0x80, b"\xc3")].concat(), NotUtf8),
             ("a close reason", frame(0x88, b"\x03\xe8\xff"), NotUtf8),
-            ("a long ping", frame(0x89, &[0; 126]), TooLarge),
+            ("an unfinished text", frame(0x01, b"a\xff"), NotUtf8),
+            ("a character across unfinished fragments", [frame(0x01, b"a\xc3"), frame(0x00, b"b")].concat(), NotUtf8),
+            ("a long ping", frame(0x89, &[0; 126]), Protocol),
+            ("the header of a huge ping", [&[0x89][..], &[0xff; 13]].concat(), Protocol),
             ("only a header", [&[0x82][..], &[0xff; 13]].concat(), TooLarge),
             ("fragments together", [frame(0x02, &half), frame(0x00, &half)].concat(), TooLarge),
         ] {

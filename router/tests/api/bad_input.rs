@@ -6,6 +6,7 @@ use std::time::{Duration, Instant};
 
 use crate::support::client::{request_id, websocket};
 use crate::support::{Carrier, Client, Stage, person};
+use futures_util::StreamExt;
 use hansard_patience::within;
 use hansard_proto::cluster::v1::{Directory, OfficeNews, Revocation};
 use hansard_proto::status;
@@ -13,6 +14,8 @@ use hansard_proto::v1::connect_request::Frame as RequestFrame;
 use hansard_proto::v1::connect_response::Frame;
 use hansard_proto::v1::*;
 use hansard_router::Rates;
+use tokio::io::{AsyncReadExt, AsyncWriteExt};
+use tokio::net::TcpStream;
 use tokio_tungstenite::tungstenite::Message;
 
 #[tokio::test(flavor = "multi_thread")]
@@ -81,16 +84,57 @@ async fn malformed_and_oversized_frames_are_refused() {
     for bytes in [65 << 10, 3 << 20] {
         let mut json = stage.client(Carrier::Json, "alice").await;
         json.raw(Message::text(" ".repeat(bytes))).await;
-        let end = json.end().await;
-        // If data is still in transit when the router closes, the kernel resets the connection, sometimes before the
-        // client has read the close reason.
-        assert!(end == "FRAME_TOO_LARGE" || end.contains("reset") || end.contains("Broken pipe"), "{bytes}: {end}");
+        assert_eq!(json.end().await, "FRAME_TOO_LARGE", "{bytes}");
         let mut grpc = stage.client(Carrier::Grpc, "alice").await;
         grpc.send(&"00".repeat(16), &"x".repeat(bytes)).await;
         assert_eq!(grpc.end().await, "FRAME_TOO_LARGE", "{bytes}");
     }
     witness.send_frame(RequestFrame::Ping(Ping { nonce: 7 })).await;
     assert!(matches!(witness.frame().await, Frame::Pong(Pong { nonce: 7, .. })), "others are not harmed");
+}
+
+// Promise bad-input-is-refused.
+#[tokio::test(flavor = "multi_thread")]
+async fn websocket_violations_get_the_close_codes_of_rfc_6455() {
+    // A mask of zeros leaves the payload unchanged.
+    let frame = |first: u8, payload: &[u8]| [&[first, 0x80 | payload.len() as u8, 0, 0, 0, 0], payload].concat();
+    let huge = [&[0x81_u8, 0xff][..], &(2_u64 << 20).to_be_bytes(), &[0; 4], &vec![b' '; 2 << 20]].concat();
+    let stage = Stage::new().await;
+    for (what, bytes, code) in [
+        ("a reserved bit", frame(0xc1, b"{}"), 1002),
+        ("a reserved opcode", frame(0x83, b""), 1002),
+        ("a continuation without a start", frame(0x80, b"a"), 1002),
+        ("no mask", b"\x81\x02{}".to_vec(), 1002),
+        ("a close frame of one byte", frame(0x88, b"\x03"), 1002),
+        ("a ping of 126 bytes", [&[0x89_u8, 0xfe, 0, 126][..], &[0; 130]].concat(), 1002),
+        ("invalid UTF-8", frame(0x81, b"\xff"), 1007),
+        ("invalid UTF-8 in an unfinished message", frame(0x01, b"\xff"), 1007),
+        ("a message of 2 MiB", huge, 1009),
+    ] {
+        let mut socket = websocket(&stage.router, Some("hansard.v1.json")).await.unwrap();
+        socket.get_mut().write_all(&bytes).await.expect(what);
+        let close = loop {
+            if let Message::Close(close) = socket.next().await.expect(what).expect(what) {
+                break close.expect(what);
+            }
+        };
+        assert_eq!(u16::from(close.code), code, "{what}");
+        assert_eq!(socket.get_mut().read(&mut [0; 1]).await.expect(what), 0, "{what}: ends without a reset");
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn wrong_websocket_version_error_names_the_supported_one() {
+    let stage = Stage::new().await;
+    let mut socket = TcpStream::connect(&stage.router.ws_addr).await.unwrap();
+    let request = "GET /v1/connect HTTP/1.1\r\nhost: localhost\r\nconnection: upgrade\r\nupgrade: websocket\r\n\
+                   sec-websocket-version: 8\r\nsec-websocket-key: AAAAAAAAAAAAAAAAAAAAAA==\r\n\r\n";
+    socket.write_all(request.as_bytes()).await.unwrap();
+    let mut head = String::new();
+    while !head.ends_with("\r\n\r\n") {
+        head.push(socket.read_u8().await.unwrap().into());
+    }
+    assert!(head.starts_with("HTTP/1.1 400") && head.contains("sec-websocket-version: 13\r\n"), "{head}");
 }
 
 #[tokio::test(flavor = "multi_thread")]
