@@ -157,6 +157,26 @@ mod tests {
     }
 
     #[test]
+    fn hosts_in_the_manual_allow_ordinary_meeting_links() {
+        let page = concat!(env!("CARGO_MANIFEST_DIR"), "/../../docs/administer/calls.md");
+        let page = std::fs::read_to_string(page).unwrap();
+        let setting = page.lines().find(|line| line.starts_with("call_link_hosts = ")).unwrap();
+        let hosts: Vec<&str> = setting.split('"').skip(1).step_by(2).collect();
+        let calls = config("https://meet.example/{meeting}", &hosts);
+        assert_eq!(calls.check(), Ok(()));
+        for link in [
+            "https://zoom.us/j/123456789",
+            "https://us02web.zoom.us/j/123456789",
+            "https://teams.microsoft.com/meet/123",
+            "https://teams.cloud.microsoft/meet/123",
+            "https://meet.google.com/abc-defg-hij",
+            "https://example.webex.com/meet/ann",
+        ] {
+            assert!(calls.allows_custom_link(link), "{link}");
+        }
+    }
+
+    #[test]
     fn invalid_call_settings_are_refused() {
         for url in ["https://meet.example/", "http://meet.example/{meeting}", "https://{meeting}.example", "{meeting}"]
         {
