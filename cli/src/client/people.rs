@@ -11,7 +11,7 @@ use prost_types::Timestamp;
 
 use crate::connect::{ConnectArgs, RetryArgs};
 use crate::lookup::offices::warn_about_unreached_offices;
-use crate::lookup::people::{person_id, person_id_to_restrict};
+use crate::lookup::people::{bot_id, person_id, person_id_to_restrict};
 use crate::output::{Output, print, render};
 use crate::pages::PAGE_SIZE;
 use crate::parse::timestamp::time;
@@ -115,7 +115,7 @@ pub(crate) enum PeopleCommand {
     Ownerless,
     /// Assign an ownerless bot to a user other than yourself (operators).
     Owner {
-        /// The bot's id.
+        /// The bot's id or name.
         bot: String,
         /// The new owner: an id, a user name or a token subject (the claim that identifies the user, usually `sub`).
         owner: String,
@@ -223,7 +223,7 @@ pub(crate) async fn run(
         }
         Some(PeopleCommand::Ownerless) => return list_ownerless_bots(&client, options).await,
         Some(PeopleCommand::Owner { bot, owner }) => {
-            let (bot, owner) = (person_id(&client, &bot).await?, person_id(&client, &owner).await?);
+            let (bot, owner) = (bot_id(&client, &bot).await?, person_id(&client, &owner).await?);
             client.set_bot_owner(&bot, &owner).await?
         }
         Some(PeopleCommand::Digest { off, after, quiet }) => {

@@ -72,7 +72,7 @@ pub(crate) enum RoomCommand {
     Invite {
         /// The room's id, or its name if that is unique among your rooms.
         room: String,
-        /// The user's id or token subject. The user does not need to have signed in yet.
+        /// The user's id or token subject, or a bot as OWNER/NAME. The user does not need to have signed in yet.
         person: String,
         /// The new member's role.
         #[arg(long, value_enum, default_value_t = RoleName::Member)]

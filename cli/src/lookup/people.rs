@@ -10,9 +10,10 @@ use hansard_client::{
     Client,
     v1::{Event, Person},
 };
-use hansard_domain::Refusal;
-use unicode_normalization::UnicodeNormalization;
+use hansard_domain::{Refusal, limits::MAX_NAME_BYTES};
 
+pub(crate) use super::matches::normalized;
+use super::matches::{Expected, Matches, Selection, could_be_subject};
 use super::suggestions::Suggestions;
 use crate::exit::Failure;
 
@@ -80,22 +81,27 @@ fn is_opaque(subject: &str) -> bool {
     is_uuid || is_number || subject.len() == 20 && subject.starts_with("00u")
 }
 
-/// Normalises a name to NFC, because Unicode can encode ë as one character or as an e and a combining mark.
-pub(crate) fn normalized(name: &str) -> String {
-    name.nfc().collect()
-}
-
 /// Returns whether the text is an id (32 hexadecimal digits) rather than a name.
 pub(crate) fn is_id(text: &str) -> bool {
     text.len() == 32 && text.bytes().all(|byte| byte.is_ascii_hexdigit())
 }
 
-/// Resolves an id or a token subject to a user id. An unknown subject is an error, so that a typo does not create a
-/// user.
+/// Resolves an id, a token subject, a user name or a bot's name to an id. An unknown name is an error, so that a typo
+/// does not create a user.
 pub(crate) async fn person_id(client: &Client, person: &str) -> Result<String> {
-    find(client, person).await?.map_err(|suggestions| {
-        Failure::not_found(format!("user {person:?} not found; see `hansard people`{}", suggestions.hint())).into()
-    })
+    existing_id(client, person, Expected::Existing).await
+}
+
+/// Like [`person_id`], for an argument that can only be a bot. The name may be that of any user's bot.
+pub(crate) async fn bot_id(client: &Client, bot: &str) -> Result<String> {
+    existing_id(client, bot, Expected::Bot).await
+}
+
+async fn existing_id(client: &Client, name: &str, expected: Expected) -> Result<String> {
+    // Boxed, so that the future of every command does not grow by the size of this one.
+    Box::pin(find(client, name, expected))
+        .await?
+        .map_err(|hint| Failure::not_found(format!("user {name:?} not found; see `hansard people`{hint}")).into())
 }
 
 /// Like [`person_id`], for commands that take access away. Warns if the name may select the wrong account.
@@ -146,54 +152,127 @@ pub(crate) async fn person_ids(client: &Client, people: &[String]) -> Result<Vec
 
 /// Like [`person_id`], but an unknown subject gets a new id, with a note on standard error.
 pub(crate) async fn new_person_id(client: &Client, person: &str) -> Result<String> {
-    let suggestions = match find(client, person).await? {
+    let hint = match Box::pin(find(client, person, Expected::ExistingOrNew)).await? {
         Ok(id) => return Ok(id),
-        Err(suggestions) => suggestions,
+        Err(hint) => hint,
     };
     let created = client.resolve_person(&normalized(person)).await?;
-    eprintln!(
-        "note: {person:?} has never signed in; this will apply to the user who signs in with that name{}",
-        suggestions.hint()
-    );
+    eprintln!("note: {person:?} has never signed in; this will apply to the user who signs in with that name{hint}");
     Ok(created.id)
 }
 
-/// Returns the id of an existing user, or else suggestions of similar names.
-async fn find(client: &Client, person: &str) -> Result<Result<String, Suggestions>> {
-    if is_id(person) {
-        return Ok(Ok(person.to_ascii_lowercase()));
+/// Returns the id of an existing account, or else a hint to append to a message.
+async fn find(client: &Client, name: &str, expected: Expected) -> Result<Result<String, String>> {
+    if is_id(name) {
+        return Ok(Ok(name.to_ascii_lowercase()));
     }
-    match client.find_person(person).await {
-        Ok(found) => return Ok(Ok(found.id)),
-        Err(error) if error.reason() == Some(Refusal::PersonUnknown.reason()) => {}
-        Err(error) => return Err(error.into()),
+    let (user, owner) = (find_user(client, name).await?, find_owner(client, name).await?);
+    let (mut matches, mut suggestions) = (Matches::new(name, expected, client.person(), owner), Suggestions::to(name));
+    match user {
+        Some(user) => {
+            matches.add_user(user);
+            // A slow or failed search must not prevent a suspension. It cannot cause a bot to be selected.
+            let _ = tokio::time::timeout(LOOKUP_TIMEOUT, search_bots(client, &mut matches)).await;
+        }
+        None => consider_all(client, &mut matches, &mut suggestions).await?,
     }
-    let (wanted, mut suggestions, mut matching_ids, mut token) =
-        (normalized(person), Suggestions::to(person), Vec::new(), String::new());
+    let failure = match matches.select() {
+        Selection::User(user, bots) => {
+            if !bots.is_empty() {
+                eprintln!("note: {name:?} selects the user {}{}", user.id, bot_hint(client, &bots).await);
+            }
+            return Ok(Ok(user.id));
+        }
+        Selection::Bot(bot) => {
+            eprintln!("note: {name:?} selects the bot {}", bot.id);
+            return Ok(Ok(bot.id));
+        }
+        Selection::Unknown(bots) if bots.is_empty() => return Ok(Err(suggestions.hint())),
+        Selection::Unknown(bots) if could_be_subject(name) => {
+            return Ok(Err(suggestions.hint() + &bot_hint(client, &bots).await));
+        }
+        Selection::Unknown(bots) => {
+            Failure::not_found(format!("user {name:?} not found{}", bot_hint(client, &bots).await))
+        }
+        Selection::BotOrNewUser(bot) => Failure::usage(format!(
+            "{name:?} could be your bot or a user who has never signed in{}",
+            bot_hint(client, &[bot]).await
+        )),
+        Selection::Ambiguous(accounts) => Failure::usage(format!(
+            "{name:?} matches several accounts; use one of these ids: {}",
+            describe(client, &accounts).await
+        )),
+    };
+    Err(failure.into())
+}
+
+/// Finds the account with this subject or user name.
+async fn find_user(client: &Client, name: &str) -> Result<Option<Person>> {
+    match client.find_person(name).await {
+        Ok(found) => Ok(Some(found)),
+        Err(error) if error.reason() == Some(Refusal::PersonUnknown.reason()) => Ok(None),
+        Err(error) => Err(error.into()),
+    }
+}
+
+/// Returns the owner's id, if the name has the form `OWNER/NAME` and that user exists.
+async fn find_owner(client: &Client, name: &str) -> Result<Option<String>> {
+    Ok(match name.split_once('/') {
+        Some((owner, _)) if is_id(owner) => Some(owner.to_ascii_lowercase()),
+        Some((owner, _)) if !owner.is_empty() => find_user(client, owner).await?.map(|owner| owner.id),
+        _ => None,
+    })
+}
+
+/// Considers the bots that the name index finds, which is much cheaper than listing all accounts.
+async fn search_bots(client: &Client, matches: &mut Matches) -> Result<()> {
+    let (query, mut token) = (matches.bot_name().to_owned(), String::new());
+    if query.len() > MAX_NAME_BYTES {
+        return Ok(());
+    }
+    loop {
+        let page = client.find_people(&query, BATCH as i32, &token).await?;
+        page.people.into_iter().filter(|found| found.bot).for_each(|bot| matches.consider_bot(bot));
+        token = page.next_page_token;
+        if token.is_empty() {
+            return Ok(());
+        }
+    }
+}
+
+async fn consider_all(client: &Client, matches: &mut Matches, suggestions: &mut Suggestions) -> Result<()> {
+    let mut token = String::new();
     loop {
         let page = client.people(BATCH as i32, &token).await?;
         for known in page.people {
             suggestions.consider(&known.subject);
             suggestions.consider(&known.user_name);
-            if normalized(&known.subject) == wanted {
-                matching_ids.push(known.id);
-            }
+            matches.consider(known);
         }
         token = page.next_page_token;
         if token.is_empty() {
-            break;
+            return Ok(());
         }
     }
-    match matching_ids.len() {
-        0 => Ok(Err(suggestions)),
-        1 => Ok(Ok(matching_ids.remove(0))),
-        _ => Err(Failure::usage(format!(
-            "{person:?} matches {} users; use one of these ids: {}",
-            matching_ids.len(),
-            matching_ids.join(", ")
-        ))
-        .into()),
-    }
+}
+
+async fn bot_hint(client: &Client, bots: &[Person]) -> String {
+    format!("; to select a bot, use its id or OWNER/NAME: {}", describe(client, bots).await)
+}
+
+/// Lists accounts by id, each with enough detail to tell them apart.
+async fn describe(client: &Client, accounts: &[Person]) -> String {
+    let mut owners = NameCache::default();
+    owners.fetch(client, accounts.iter().map(|account| account.owner.as_str())).await;
+    let entry = |account: &Person| {
+        let state = if account.inactive { "deactivated " } else { "" };
+        let (kind, name) = match account.bot {
+            true => ("bot", format!("{}/{}", owners.get(&account.owner).unwrap_or(&account.owner), account.name)),
+            false => ("user", display_name(account.clone()).1),
+        };
+        format!("{} ({state}{kind} {name:?})", account.id)
+    };
+    accounts.iter().map(entry).collect::<Vec<_>>().join(", ")
 }
 
 #[cfg(test)]

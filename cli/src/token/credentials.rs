@@ -25,7 +25,7 @@ pub(crate) struct CreateArgs {
     /// How long the token is valid, such as 12h or 90d, at most 400 days.
     #[arg(long, default_value = "90d", value_parser = duration::parse, value_name = "DURATION")]
     ttl: Duration,
-    /// Create the token for your bot with this id [default: yourself].
+    /// Create the token for your bot with this id or name [default: yourself].
     #[arg(long = "for", value_name = "BOT")]
     holder: Option<String>,
     #[command(flatten)]
@@ -36,7 +36,7 @@ pub(crate) struct CreateArgs {
 
 #[derive(Debug, Args)]
 pub(crate) struct ListArgs {
-    /// List the credentials of one of your bots, by id, user name or token subject. Operators can specify any user.
+    /// List the credentials of one of your bots, by id or name. Operators can specify any user.
     #[arg(long = "of", value_name = "PERSON")]
     person: Option<String>,
     #[command(flatten)]

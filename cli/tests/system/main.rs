@@ -16,6 +16,7 @@ mod audit_events;
 mod backup;
 mod backup_parts;
 mod bad_input;
+mod bot_names;
 mod caller;
 mod client_tls;
 mod collection_export;
