@@ -32,6 +32,7 @@ use hansard_router_base::principal::Principal;
 use hansard_router_base::reason;
 use hansard_router_base::refuse::{self, Fault};
 use hansard_router_identity::sign_in;
+use http::header::ALLOW;
 use http::request::Parts;
 use http::{HeaderName, HeaderValue, Request, StatusCode};
 use tokio::time::timeout;
@@ -106,15 +107,23 @@ async fn dispatch(edge: &Arc<Edge>, who: &Principal, head: &Parts, body: Body) -
             ("HEAD", [upload]) => uploads::progress(edge, who, upload).await,
             ("DELETE", [upload]) => uploads::cancel(edge, who, upload).await,
             ("GET" | "HEAD", [room, seq, place]) => downloads::read(edge, store, who, head, [room, seq, place]).await,
-            _ => Ok((
-                StatusCode::METHOD_NOT_ALLOWED,
-                "Method not allowed. See docs/integrate/file-api.md for the supported requests.\n",
-            )
-                .into_response()),
+            _ => Ok(method_not_allowed(&path)),
         }
     };
     let silent = || refuse::unavailable(reason::STORE_FAILED, "the file store is not responding: try again later");
     timeout(STORE_TIMEOUT, done).await.unwrap_or_else(|_| Err(Fault::Router(silent())))
+}
+
+/// Builds the 405 response for the path segments after [`PATH`].
+fn method_not_allowed(path: &[&str]) -> Response {
+    let allowed = match path {
+        [] | [""] => "OPTIONS, POST",
+        [_] => "DELETE, HEAD, OPTIONS, PATCH",
+        [_, _, _] => "GET, HEAD, OPTIONS",
+        _ => "OPTIONS",
+    };
+    let text = "Method not allowed. See docs/integrate/file-api.md for the supported requests.\n";
+    (StatusCode::METHOD_NOT_ALLOWED, [(ALLOW, allowed)], text).into_response()
 }
 
 /// Returns the total size of the stores, and how much of it was added since `since_s`.
