@@ -61,7 +61,8 @@ fn connect_policy(file: &File, edge: &Edge) -> Option<HeaderValue> {
     connects.then(|| policy::with_routers(&edge.upstream.ws_alternates().urls))
 }
 
-fn serve(file: &File, headers: &HeaderMap, policy: Option<HeaderValue>) -> Response {
+/// Responds with an embedded file in the smallest accepted encoding, or with 304 if the client has it.
+pub(super) fn serve(file: &File, headers: &HeaderMap, policy: Option<HeaderValue>) -> Response {
     // The tag is weak because it also covers the compressed forms. It includes a hash of the policy, because browsers
     // do not take a new policy from a 304.
     let version = policy.as_ref().map(|policy| {

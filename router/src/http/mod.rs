@@ -4,6 +4,7 @@ mod archive;
 mod call;
 mod files;
 mod heads;
+mod openapi;
 mod permit_body;
 mod policy;
 mod routes;

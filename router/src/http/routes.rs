@@ -6,11 +6,11 @@ use ::http::StatusCode;
 use axum::Router;
 use axum::middleware::map_response;
 use axum::response::Response;
-use axum::routing::{any, post};
+use axum::routing::{any, get, post};
 use hansard_router_base::http_util::response;
 use hansard_router_identity::sign_in;
 
-use super::{archive, call, files, policy, scim};
+use super::{archive, call, files, openapi, policy, scim};
 use crate::edge::Edge;
 use crate::websocket;
 
@@ -19,6 +19,7 @@ pub(super) fn table(edge: Arc<Edge>) -> Router {
         .route(websocket::PATH, any(websocket::connect))
         .route(call::PATH, post(call::handle).fallback(response::only_post))
         .route(archive::PATH, post(archive::handle).fallback(response::only_post))
+        .route(openapi::PATH, get(openapi::handle))
         .route(scim::PATH, any(scim::handle))
         .merge(sign_in::routes().with_state(edge.sign_in.clone()))
         .merge(crate::files::routes())
