@@ -82,9 +82,10 @@ class Message:
         self._replies += 1
         thread_seq = self.event.thread_seq or (self.seq if in_thread else 0)
         try:
-            await until_known(
+            receipt = await until_known(
                 lambda: self.client.send(self.room, text, thread_seq=thread_seq, automatic=True, request_id=request_id)
             )
+            self.client._caller.mark_as_reply(self.room, receipt.seq, self.seq)
         except RefusedError as error:
             # An earlier run of the handler has answered with a different text.
             if error.reason != "REQUEST_REUSED":

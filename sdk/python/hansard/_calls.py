@@ -35,11 +35,14 @@ class Caller:
     async def call(
         self, method: str, request_type: type[Message], response_type: type[Response], fields: Mapping[str, object]
     ) -> Response:
-        request_id = None
         if "request_id" in fields:
             request_id = self.new_request_id() if fields["request_id"] is None else str(fields["request_id"])
             fields = {**fields, "request_id": request_id}
-        body = await self._settle(method, encode(method, request_type, fields), request_id)
+        return await self.invoke(method, build(request_type, fields), response_type)
+
+    async def invoke(self, method: str, request: Message, response_type: type[Response]) -> Response:
+        request_id = getattr(request, "request_id", None)
+        body = await self._settle(method, encode(method, request), request_id)
         try:
             return response_type.FromString(body.value)
         except DecodeError as error:
@@ -74,7 +77,7 @@ class Caller:
         raise failure.error(RefusedError, request_id)
 
 
-def encode(method: str, request_type: type[Message], fields: Mapping[str, object]) -> Any:
+def build(request_type: type[Message], fields: Mapping[str, object]) -> Message:
     request = request_type()
     for name, value in fields.items():
         if value is None:
@@ -88,6 +91,10 @@ def encode(method: str, request_type: type[Message], fields: Mapping[str, object
             raise InvalidError(f"`{name}` is not valid Unicode: remove the lone surrogate or invalid bytes") from None
         except (TypeError, ValueError, OverflowError) as error:
             raise InvalidError(f"`{name}` has the wrong type or is out of range: {error}") from None
+    return request
+
+
+def encode(method: str, request: Message) -> Any:
     body = Any()
     body.Pack(request)
     # The largest call id gives the largest frame.

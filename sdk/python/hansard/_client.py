@@ -10,10 +10,10 @@ from typing import Self
 
 from hansard import v1
 from hansard._backoff import Backoff
-from hansard._calls import Caller
 from hansard._connection import Connection
 from hansard._errors import ClosedError, InvalidError, RefusedError, UnreachableError
 from hansard._generated.api import Api
+from hansard._provisional import LossHandler, ResendingCaller, log_loss
 from hansard._settings import Settings, TokenProvider
 from hansard._subscriptions import last_seq
 from hansard._values import check_seq, room_id
@@ -33,7 +33,7 @@ class Receipt:
     time: datetime
     request_id: str
     provisional: bool
-    """The message has no off-site copy yet. See docs/operate/offices/durability.md."""
+    """The message has no off-site copy yet. See `Client.settled`."""
 
 
 class Client:
@@ -45,6 +45,8 @@ class Client:
             current content of the file `HANSARD_TOKEN_FILE`.
         ca: A PEM file of certificate authorities to trust instead of the system's. The default is `HANSARD_CA`.
         timeout: The seconds for which `connect` and each request are retried.
+        on_lost: A plain function that receives an error if a change with a provisional ack cannot be resent. By
+            default, the error is logged.
     """
 
     def __init__(
@@ -54,9 +56,10 @@ class Client:
         *,
         ca: str | os.PathLike[str] | None = None,
         timeout: float = 30.0,
+        on_lost: LossHandler = log_loss,
     ) -> None:
         self._connection = Connection(Settings(url, token, ca, timeout))
-        self._caller = Caller(self._connection)
+        self._caller = ResendingCaller(self._connection, on_lost)
         self.api = Api(self._caller)
         """Every unary method of the protocol, such as `api.create_room(name="builds")`."""
 
@@ -78,6 +81,15 @@ class Client:
     async def close(self) -> None:
         """Ends the client permanently. Writes in flight raise `UnknownOutcomeError`."""
         await self._connection.close()
+        await self._caller.join()
+
+    async def settled(self) -> None:
+        """Waits until no change is provisional, which takes as long as its office stays isolated.
+
+        The client resends provisional changes after a failover, but keeps them only in memory, so call this before
+        `close`. Raises the error that ends the client, if that happens first.
+        """
+        await self._caller.settled()
 
     @property
     def person(self) -> str:

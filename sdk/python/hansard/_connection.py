@@ -110,6 +110,10 @@ class Connection:
         while True:
             outcome = await Session.open(url, self.settings)
             if isinstance(outcome, Session):
+                if self.welcome and outcome.welcome.person != self.welcome.person:
+                    # Request ids and read marks belong to one user, so a retry as another would take effect again.
+                    outcome.abort()
+                    return UnauthenticatedError("the new token belongs to another user: create a new client")
                 opened = time.monotonic()
                 outcome = await self._serve(outcome)
                 if time.monotonic() - opened > STABLE_SESSION_S:

@@ -59,7 +59,8 @@ class Session:
                 try:
                     hello = v1.Hello(token=await settings.token(), agent=AGENT)
                 except Exception as error:  # noqa: BLE001 - a provider may fail in any way, and is asked again
-                    return Failure(f"the token provider failed: {error!r}")
+                    # The repr of an exception can contain the token, such as the bytes that could not be decoded.
+                    return Failure(f"the token provider failed: {type(error).__name__}: {error}")
                 socket = await connect(
                     url,
                     ssl=settings.tls(url),
@@ -106,7 +107,10 @@ class Session:
                     with contextlib.suppress(TimeoutError):
                         await asyncio.wait_for(self._socket.close(), CLOSE_TIMEOUT_S)
             finally:
-                self._socket.transport.abort()
+                self.abort()
+
+    def abort(self) -> None:
+        self._socket.transport.abort()
 
     async def call(self, method: str, body: Any) -> Any | Failure:
         """Makes one attempt of a call. The session must be open."""

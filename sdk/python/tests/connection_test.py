@@ -5,7 +5,7 @@ import tempfile
 from unittest import mock
 
 from google.rpc import code_pb2
-from scripted import ME, RouterTest, status
+from scripted import ME, OTHER, ROOM, RouterTest, status
 
 import hansard
 from hansard import v1
@@ -23,6 +23,21 @@ class ConnectionTest(RouterTest):
         await peer.send(welcome=v1.Welcome(person=ME))
         await connecting
         self.assertEqual((hello.token, client.person), ("second", ME))
+
+    async def test_provider_error_does_not_reveal_the_token(self) -> None:
+        client = hansard.Client(self.url, b"secret\xff".decode, timeout=0.2)
+        with self.assertRaisesRegex(hansard.UnreachableError, "UnicodeDecodeError") as raised:
+            await client.connect()
+        self.assertNotIn("secret", str(raised.exception))
+
+    async def test_token_of_another_user_ends_the_client_before_a_write_is_repeated(self) -> None:
+        client, peer = await self.connect(hansard.Client(self.url, lambda: "token"))
+        sending = self.start(client.send(ROOM, "hello"))
+        await peer.call(v1.SendMessageRequest)
+        await peer.socket.close()
+        await self.accept(person=OTHER)
+        with self.assertRaisesRegex(hansard.UnknownOutcomeError, "another user"):
+            await sending
 
     async def test_connect_gives_up_after_three_rejected_tokens(self) -> None:
         connecting = self.start(hansard.Client(self.url, lambda: "stale").connect())

@@ -209,8 +209,10 @@ class Bot {
 
   async #reply({ room, seq, threadSeq }: Event, n: number, text: string, options?: ReplyOptions): Promise<void> {
     const requestId = await replyId(room, seq, n);
+    const fields = { ...options, threadSeq: options?.threadSeq ?? threadSeq, requestId, automatic: true };
     try {
-      await this.#client.send(room, text, { threadSeq, ...options, ...NO_DEADLINE, requestId, automatic: true });
+      const receipt = await this.#client.send(room, text, { ...fields, ...NO_DEADLINE });
+      this.#client.provisional.markAsReply(receipt, seq);
     } catch (error) {
       // An earlier run has sent this reply with another text.
       if (!(error instanceof HansardError && error.reason === 'REQUEST_REUSED')) throw error;

@@ -1,4 +1,5 @@
 // Repeats each call until its outcome is known or its deadline has passed.
+import { type DescMessage, fromBinary, type MessageShape } from '@bufbuild/protobuf';
 import type { Any } from '@bufbuild/protobuf/wkt';
 import type { EncodedRequest } from './encode.js';
 import { type Fault, faultOf, HansardError, isRetryable, refusal } from './errors.js';
@@ -10,6 +11,15 @@ import { backoffMs, type Timer } from './time.js';
 const MAX_IN_FLIGHT = 64;
 /** Bounds the memory of a program that does not await its calls. A bot needs one call for each of 4,096 rooms. */
 const MAX_PENDING = 16_384;
+
+/** A unary method of a generated service, such as `RoomService.method.createRoom` from `hansard/v1`. */
+export interface Method<Input extends DescMessage, Output extends DescMessage> {
+  readonly name: string;
+  readonly parent: { readonly typeName: string };
+  readonly methodKind: 'unary';
+  readonly input: Input;
+  readonly output: Output;
+}
 
 interface Call extends EncodedRequest {
   method: string;
@@ -37,7 +47,15 @@ export class Calls {
     this.#link = link;
   }
 
-  submit(method: string, request: EncodedRequest, deadlineMs: number): Promise<Any> {
+  async invoke<Output extends DescMessage>(
+    { parent, name, output }: Method<DescMessage, Output>,
+    request: EncodedRequest,
+    deadlineMs: number,
+  ): Promise<MessageShape<Output>> {
+    return fromBinary(output, (await this.#submit(`${parent.typeName}/${name}`, request, deadlineMs)).value);
+  }
+
+  #submit(method: string, request: EncodedRequest, deadlineMs: number): Promise<Any> {
     return new Promise((resolve, reject) => {
       if (this.#endedBy) throw this.#endedBy;
       if (this.#pending.size >= MAX_PENDING) {

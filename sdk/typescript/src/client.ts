@@ -1,6 +1,6 @@
 // The client: typed calls, follows and conveniences on top of one session.
-import { type DescMessage, fromBinary, type MessageInitShape, type MessageShape } from '@bufbuild/protobuf';
-import { Calls } from './calls.js';
+import type { DescMessage, MessageInitShape, MessageShape } from '@bufbuild/protobuf';
+import { Calls, type Method } from './calls.js';
 import { encodeRequest } from './encode.js';
 import { HansardError } from './errors.js';
 import { type Follow, Follows } from './follows.js';
@@ -10,6 +10,7 @@ import { type Commit, type Room, RoomService } from './gen/hansard/v1/room_pb.js
 import type { Welcome } from './gen/hansard/v1/session_pb.js';
 import { newRequestId, parseRoom, parseSeq, type Seq } from './ids.js';
 import { Link, type Token } from './link.js';
+import { type LossHandler, logLoss, Provisional } from './provisional.js';
 import type { ServerFrame } from './session.js';
 import { type Dial, socketUrl } from './socket.js';
 import { MAX_TIMER_MS } from './time.js';
@@ -24,6 +25,8 @@ export interface ConnectOptions {
   token: Token;
   /** How long `connect` and each call are retried, in milliseconds. 30,000 by default; may be `Infinity`. */
   deadlineMs?: number | undefined;
+  /** Called if a change with a provisional ack cannot be resent. By default, the error is written to the console. */
+  onLost?: LossHandler | undefined;
 }
 
 export interface CallOptions {
@@ -42,26 +45,19 @@ export interface SendOptions
 /** Where and when a message was committed, with the id of its request. */
 export type Receipt = Commit & { requestId: string };
 
-/** A unary method of a generated service, such as `RoomService.method.createRoom` from `hansard/v1`. */
-export interface Method<Input extends DescMessage, Output extends DescMessage> {
-  readonly name: string;
-  readonly parent: { readonly typeName: string };
-  readonly methodKind: 'unary';
-  readonly input: Input;
-  readonly output: Output;
-}
-
 /** A connection to a cluster, which outlives the failures of routers. Create one with `connect`. */
 export class Client {
   /** Resolves with the cause when the client has ended: it was closed, or the cluster no longer admits it. */
   readonly ended: Promise<HansardError>;
+  /** @internal */
+  readonly provisional: Provisional;
   readonly #link: Link;
   readonly #calls: Calls;
   readonly #follows: Follows;
   readonly #listeners = new Set<(frame: ServerFrame) => void>();
   readonly #deadlineMs: number;
 
-  private constructor({ url, token, deadlineMs = DEFAULT_DEADLINE_MS }: ConnectOptions, dial: Dial) {
+  private constructor({ url, token, deadlineMs = DEFAULT_DEADLINE_MS, onLost = logLoss }: ConnectOptions, dial: Dial) {
     const urls = [...new Set([url ?? []].flat().map(socketUrl))];
     if (urls.length === 0) throw new HansardError('invalid', 'no router specified: pass `url`');
     if (!token) throw new HansardError('invalid', 'no token specified: pass `token`');
@@ -82,11 +78,16 @@ export class Client {
           onEnded(error);
           this.#calls.end(error);
           this.#follows.end(error);
+          this.provisional.end(error);
         },
       },
     );
     this.#calls = new Calls(this.#link);
     this.#follows = new Follows(this.#link);
+    this.provisional = new Provisional(
+      (method, request) => this.#calls.invoke(method, encodeRequest(method.input, request), DEFAULT_DEADLINE_MS),
+      onLost,
+    );
   }
 
   /** @internal */
@@ -127,9 +128,10 @@ export class Client {
     if (method?.methodKind !== 'unary') {
       throw new HansardError('invalid', 'pass a unary method from `hansard/v1`, such as RoomService.method.getRoom');
     }
-    const path = `${method.parent.typeName}/${method.name}`;
-    const body = await this.#calls.submit(path, encodeRequest(method.input, request), checkDeadline(deadlineMs));
-    return fromBinary(method.output, body.value);
+    const encoded = encodeRequest(method.input, request);
+    const response = await this.#calls.invoke(method, encoded, checkDeadline(deadlineMs));
+    this.provisional.observe(encoded.body, response);
+    return response;
   }
 
   /** Posts a message, and resolves once it is committed. To keep messages in order, await each before the next. */
@@ -140,6 +142,15 @@ export class Client {
     const request = { ...fields, requestId, room: parseRoom(room), text, threadSeq: parseSeq(threadSeq) };
     const { commit } = await this.call(MessageService.method.sendMessage, request, { deadlineMs });
     return { ...(commit as Commit), requestId };
+  }
+
+  /**
+   * Resolves when no change is provisional, which takes as long as its office stays isolated. The client resends
+   * provisional changes after a failover, but keeps them only in memory, so await this before `close`. Rejects if the
+   * client ends first.
+   */
+  settled(): Promise<void> {
+    return this.provisional.settled();
   }
 
   /** Yields a room's stored events after a seq, oldest first, and ends at the newest. */
@@ -164,22 +175,22 @@ export class Client {
     return this.#follows.add(parseRoom(room), parseSeq(afterSeq), gaps);
   }
 
-  /** Returns the rooms that this user is a member of. A network partition can hide the rooms of other offices. */
+  /** Returns the rooms that this user is a member of. Fails if a network partition hides some of them. */
   async rooms(): Promise<Room[]> {
-    const rooms: Room[] = [];
-    let pageToken = '';
-    do {
-      const page = await this.call(RoomService.method.listRooms, { pageSize: PAGE_SIZE, pageToken });
-      rooms.push(...page.rooms);
-      pageToken = page.nextPageToken;
-    } while (pageToken);
-    return rooms;
+    const { rooms, incomplete } = await this.#listRooms();
+    if (!incomplete) return rooms;
+    throw new HansardError('unreachable', 'some rooms are in an unreachable office: call `listRooms` for the others');
   }
 
   /** Returns the user's room with exactly this name. Names are not unique, so it fails if several rooms match. */
   async findRoom(name: string): Promise<Room> {
-    const matches = (await this.rooms()).filter(room => room.name === name);
+    const { rooms, incomplete } = await this.#listRooms();
+    const matches = rooms.filter(room => room.name === name);
     const [room, another] = matches;
+    if (!room && incomplete) {
+      const message = `no reachable room is named "${name}", but an office is unreachable: try again`;
+      throw new HansardError('unreachable', message);
+    }
     if (!room) throw new HansardError('invalid', `none of your rooms is named "${name}": check the name, or join it`);
     if (another) {
       const ids = matches.map(match => match.id).join(', ');
@@ -200,6 +211,18 @@ export class Client {
   /** Ends the session, and fails the pending calls and the follows. An open client keeps Node.js running. */
   close(): void {
     this.#link.end(new HansardError('closed', 'the client is closed'));
+  }
+
+  async #listRooms(): Promise<{ rooms: Room[]; incomplete: boolean }> {
+    const rooms: Room[] = [];
+    let [pageToken, incomplete] = ['', false];
+    do {
+      const page = await this.call(RoomService.method.listRooms, { pageSize: PAGE_SIZE, pageToken });
+      rooms.push(...page.rooms);
+      incomplete ||= page.incomplete;
+      pageToken = page.nextPageToken;
+    } while (pageToken);
+    return { rooms, incomplete };
   }
 
   #onFrame(frame: ServerFrame): void {

@@ -7,7 +7,7 @@ import type { Status } from './gen/google/rpc/status_pb.js';
  * - `refused`: the cluster refused the request, which had no effect.
  * - `unknown`: the request may or may not have taken effect. Repeat it with the error's `requestId` to find out.
  * - `unauthenticated`: the token is missing or was rejected.
- * - `unreachable`: `connect` reached no router before its deadline.
+ * - `unreachable`: `connect` reached no router before its deadline, or a list lacks the rooms of an isolated office.
  * - `invalid`: an argument is wrong. Nothing was sent.
  * - `closed`: the client was closed.
  */

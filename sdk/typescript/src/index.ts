@@ -3,7 +3,8 @@ import { Client, type ConnectOptions } from './client.js';
 import { dialStandard } from './socket.js';
 
 export { type BotOptions, type Handler, type Message, type ReplyOptions, runBot } from './bot.js';
-export type { CallOptions, Client, ConnectOptions, Method, Receipt, SendOptions } from './client.js';
+export type { Method } from './calls.js';
+export type { CallOptions, Client, ConnectOptions, Receipt, SendOptions } from './client.js';
 export { type ErrorKind, HansardError } from './errors.js';
 export type { Follow } from './follows.js';
 export type { Event, Gap } from './gen/hansard/v1/event_pb.js';

@@ -12,6 +12,8 @@ export type Token = string | (() => string | Promise<string>);
 const TOKEN_TIMEOUT_MS = 30_000;
 /** A session must last this long to reset the backoff, so that a router that ends each session is not flooded. */
 const STABLE_MS = 1000;
+/** The number of remembered routers, in addition to the configured ones. */
+const MAX_ALTERNATES = 64;
 
 export interface LinkOptions {
   /** WebSocket URLs, at least one. */
@@ -124,7 +126,9 @@ export class Link {
       this.welcome = frame.value;
       this.#rejectedSince = undefined;
       const alternates = frame.value.alternates.flatMap(address => this.#trusted(address) ?? []);
-      this.#urls = [...new Set([...this.#options.urls, ...alternates])];
+      // Earlier alternates are kept, because a router may not know all others, and may be lost with its office.
+      const { urls } = this.#options;
+      this.#urls = [...new Set([...urls, ...alternates, ...this.#urls])].slice(0, urls.length + MAX_ALTERNATES);
     }
     this.#events.frame(frame);
   }

@@ -24,7 +24,7 @@ export interface NodeConnectOptions extends Partial<ConnectOptions> {
 export async function connect(options: NodeConnectOptions = {}): Promise<Client> {
   const { url = urlsFromEnvironment(), token = tokenFromEnvironment(), caFile = process.env.HANSARD_CA } = options;
   const ca = caFile ? await readCertificates(caFile) : undefined;
-  return Client.open({ url, token, deadlineMs: options.deadlineMs }, dialWith(ca));
+  return Client.open({ ...options, url, token }, dialWith(ca));
 }
 
 function urlsFromEnvironment(): string[] {

@@ -88,3 +88,13 @@ test('a silent router is pinged and then replaced, although the client keeps sen
   }
   assert.equal(await (await router.accept()).welcome(), 'token');
 });
+
+test('routers from an earlier welcome are remembered', async t => {
+  const [second, third] = [await listen(t), await listen(t)];
+  const { peer } = await session(t, {}, { alternates: [second.url, third.url] });
+  peer.socket.terminate();
+  const next = await second.accept();
+  await next.welcome({ alternates: [second.url] });
+  next.socket.close();
+  assert.equal(await (await third.accept()).welcome(), 'token');
+});
