@@ -98,7 +98,7 @@ gen: deps ## Regenerate the protobuf code, the SDKs' generated code, the referen
 	@scripts/deps.sh sdk && scripts/openapi/generate.py
 	@$(ENV) && HANSARD_GEN=1 scripts/cargo.sh test --bin hansard up_to_date
 	@deploy/helm/render.sh
-	@scripts/deps.sh sdk && for sdk in $(SDKS); do sdk/$$sdk/run.sh generate; done
+	@for sdk in $(SDKS); do sdk/$$sdk/run.sh generate; done
 
 docs: ## Render the manual as a searchable site into target/docs
 	@$(ENV) && scripts/docs.sh
