@@ -57,19 +57,34 @@ pub(super) struct Comparison {
 #[derive(Default)]
 struct MissingEntries {
     count: u64,
+    /// How many of them are housekeeping entries.
+    housekeeping: u64,
     first: Option<Header>,
 }
 
 impl MissingEntries {
     fn note(&mut self, header: &Header) {
         self.count += 1;
+        self.housekeeping += u64::from(is_housekeeping(header.kind));
         self.first.get_or_insert(*header);
     }
 
     fn describe(&self) -> Option<String> {
         let first = self.first.as_ref()?;
         let time = render::utc_time(first.time_us);
-        Some(format!("{} known entries are missing, starting with {}, dated {time}", self.count, position_of(first)))
+        Some(format!("{}, starting with {}, dated {time}", count_missing(self.count), position_of(first)))
+    }
+
+    /// Describes the entries after the end of an export, unless they are all housekeeping.
+    fn describe_tail(&self) -> Option<String> {
+        self.describe().filter(|_| self.count > self.housekeeping)
+    }
+}
+
+pub(super) fn count_missing(count: u64) -> String {
+    match count {
+        1 => "1 known entry is missing".to_owned(),
+        _ => format!("{count} known entries are missing"),
     }
 }
 
@@ -144,7 +159,7 @@ impl RecordCopy {
             (MissingEntries::default(), MissingEntries::default(), MissingEntries::default());
         self.for_each_entry(&mut |header, leaf| {
             if header.index >= exported.end {
-                if (exported.should_contain)(header) && !is_housekeeping(header.kind) {
+                if (exported.should_contain)(header) {
                     let is_required = header.time_us <= exported.complete_until_us;
                     if is_required { truncated.note(header) } else { later.note(header) }
                 }
@@ -173,10 +188,10 @@ impl RecordCopy {
                 "{shard}.jsonl: {description}: they were omitted from the selection. Request a new export"
             ));
         }
-        findings.extend(truncated.describe().map(|description| ends_early(shard, exported.end, &description)));
+        findings.extend(truncated.describe_tail().map(|description| ends_early(shard, exported.end, &description)));
         Ok(Comparison {
             findings,
-            later: later.describe().map(|description| has_later_entries(shard, exported.end, &description)),
+            later: later.describe_tail().map(|description| has_later_entries(shard, exported.end, &description)),
         })
     }
 }

@@ -10,7 +10,7 @@ use hansard_domain::{Body, ClusterId, Header, Kind, PersonId, RequestId, RoomId,
 use hansard_evidence::{Checkpoint, Ledger, Note, Origin, Verifier};
 use hansard_export::{Manifest, proofs, shard_file_path};
 
-use super::copies::{ExportedRecord, ends_early, has_later_entries, history_rewritten};
+use super::copies::{ExportedRecord, count_missing, ends_early, has_later_entries, history_rewritten};
 use super::entry::{ParsedEntry, position_of};
 use super::lines::{self, Expectations, FileFindings};
 use super::report::Report;
@@ -344,7 +344,7 @@ impl Export<'_> {
         if newest.is_some_and(|newest| newest.size <= end) {
             return;
         }
-        let missing = format!("{} known entries are missing", known - end);
+        let missing = count_missing(known - end);
         if newest.is_some_and(|newest| newest.time_us <= complete_until_us) {
             self.report.findings.push(ends_early(origin.shard, end, &missing));
         } else {

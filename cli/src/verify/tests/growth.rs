@@ -93,6 +93,25 @@ fn exports_from_before_and_after_a_growth_verify_against_each_other() {
     assert!(report.unchecked.iter().any(notes_added), "{report:?}");
 }
 
+#[test]
+fn later_entries_are_all_counted_unless_they_are_only_housekeeping() {
+    let notes_after = |kinds: &[Kind]| {
+        let (before, after, mut logs) = (tempfile::tempdir().unwrap(), tempfile::tempdir().unwrap(), grown());
+        write(before.path(), &logs, &[]);
+        let added = &mut logs[2].1;
+        for kind in kinds {
+            let mut later = entry(ADDED, added.len() as u64, *kind, Content::text_bytes("later"));
+            later.header.room = added[0].header.room;
+            added.push(later);
+        }
+        write(after.path(), &logs, &[]);
+        verify(before.path(), &trusted::read(&[after.path().to_owned()]).unwrap()).unchecked.concat()
+    };
+    assert_eq!(notes_after(&[Kind::CursorBegun, Kind::CursorEnded]), "");
+    let notes = notes_after(&[Kind::CursorBegun, Kind::CursorEnded, Kind::Message]);
+    assert!(notes.contains("3 known entries are missing, starting with entry 1,"), "{notes}");
+}
+
 // Promise exports-are-complete.
 #[test]
 fn full_export_without_an_added_shard_fails() {

@@ -332,7 +332,7 @@ fn trusted_sources_expose_rewritten_and_truncated_histories() {
     let until = |at: usize| Some(sample::conversation(PRICE, ALL)[at].header.time_us);
     let found = |until| exports::check(&earlier, &trusted_state, until).unwrap().findings.concat();
     assert_eq!(found(until(EARLIER - 1)), "");
-    assert!(found(until(EARLIER)).contains("1 known entries are missing"));
+    assert!(found(until(EARLIER)).contains("1 known entry is missing"));
 
     // A watcher's file provides only entry counts and the time of the newest entry.
     let watched = |folder: &Path| {
