@@ -1,7 +1,8 @@
 //! Finds restore points, and the chains that contain their shards, across all parts of one or more stores.
 //!
 //! Every backup that contains `meta` is a restore point. It is complete if each shard that it lists under `others` is
-//! in some chain that begins before the shard's position and ends after it.
+//! in some chain that begins before the shard's position and ends after it. A restore to a time between two points may
+//! need an earlier chain too.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -63,7 +64,7 @@ struct Span {
 #[derive(Clone)]
 pub(super) struct Source {
     pub(super) repository: Arc<Repository>,
-    /// Starts with a full backup, which lacks the shard if it was added later.
+    /// Starts with the only full backup, which lacks the shard if it was added later.
     pub(super) lineage: Arc<[Manifest]>,
 }
 
@@ -86,14 +87,26 @@ impl Source {
 }
 
 impl Span {
-    fn covers(&self, point: &RestorePoint, shard: &str, position: &Shard) -> bool {
+    fn begins_in_time(&self, point: &RestorePoint, shard: &str, position: &Shard) -> bool {
         // Rows cannot be rolled back, whereas a log from the shard's start can be replayed to any point.
-        let begins_in_time = self.first.shards.get(shard).filter(|first| !first.from_start).is_none_or(|first| {
+        self.first.shards.get(shard).filter(|first| !first.from_start).is_none_or(|first| {
             reaches(position, first) && point.moment_us.is_none_or(|moment_us| self.first.until_us <= moment_us)
-        });
-        self.first.cluster == point.manifest.cluster
-            && begins_in_time
+        })
+    }
+
+    /// Whether the chain has a shard's log up to `position`.
+    async fn has_log_until(&self, point: &RestorePoint, shard: &str, position: &Shard) -> Result<bool> {
+        Ok(self.first.cluster == point.manifest.cluster
             && self.last.shards.get(shard).is_some_and(|last| reaches(last, position))
+            && self.is_intact_until(shard, position).await?)
+    }
+
+    /// Whether a shard's log in this chain ends exactly where the incremental backups of `next` begin.
+    async fn is_continued_by(&self, next: &Span, point: &RestorePoint, shard: &str) -> Result<bool> {
+        let Some(start) = next.first.shards.get(shard) else { return Ok(false) };
+        Ok(Arc::ptr_eq(&self.repository, &next.repository)
+            && self.last.shards.get(shard).is_some_and(|last| reaches(start, last))
+            && self.has_log_until(point, shard, start).await?)
     }
 
     /// Whether the chain has all manifests up to a position that it covers.
@@ -149,11 +162,29 @@ impl Catalog {
         Ok(self.spans.get_or_try_init(|| load).await?)
     }
 
-    /// Returns the index of the first span from which a shard can be restored to `position`.
-    async fn span_with(&self, point: &RestorePoint, shard: &str, position: &Shard) -> Result<Option<usize>> {
-        for (at, span) in self.spans().await?.iter().enumerate() {
-            if span.covers(point, shard, position) && span.is_intact_until(shard, position).await? {
-                return Ok(Some(at));
+    /// Returns the indexes of the spans from which a shard can be restored to `position`, newest first.
+    async fn spans_with(&self, point: &RestorePoint, shard: &str, position: &Shard) -> Result<Option<Vec<usize>>> {
+        let spans = self.spans().await?;
+        for (at, span) in spans.iter().enumerate() {
+            if span.begins_in_time(point, shard, position) && span.has_log_until(point, shard, position).await? {
+                return Ok(Some(vec![at]));
+            }
+        }
+        if point.moment_us.is_none() {
+            return Ok(None);
+        }
+        // A chain that began after the requested time has only the end of the log. The chains before it have the rest.
+        for (end, span) in spans.iter().enumerate().rev() {
+            if !span.has_log_until(point, shard, position).await? {
+                continue;
+            }
+            for (at, pair) in spans.windows(2).enumerate().skip(end) {
+                if !pair[1].is_continued_by(&pair[0], point, shard).await? {
+                    break;
+                }
+                if pair[1].begins_in_time(point, shard, position) {
+                    return Ok(Some((end..=at + 1).collect()));
+                }
             }
         }
         Ok(None)
@@ -184,7 +215,7 @@ impl Catalog {
     pub(super) async fn missing(&self, point: &RestorePoint, wanted: ShardFilter<'_>) -> Result<Vec<String>> {
         let mut missing: Vec<&Shard> = Vec::new();
         for (shard, position) in &point.manifest.others {
-            if wanted(position) && self.span_with(point, shard, position).await?.is_none() {
+            if wanted(position) && self.spans_with(point, shard, position).await?.is_none() {
                 missing.push(position);
             }
         }
@@ -244,6 +275,11 @@ impl Catalog {
                 return Ok(point.clone());
             }
         }
+        if newest.moment_us.is_some() && self.missing(&newest.clone().at(None), wanted).await?.is_empty() {
+            let (shards, until) = (shard_list(&missing), &newest.manifest.until);
+            let why = format!("no backup has {shards} at that time; the next complete point is --moment {until}");
+            return Err(Failure::refused(why).into());
+        }
         Err(Failure::refused(format!("{incomplete}; {advice}, or choose a complete one from `hansard backup list`"))
             .into())
     }
@@ -297,28 +333,30 @@ impl Catalog {
 
     /// Returns the backups from which each of `shards` is restored to `point`.
     pub(super) async fn sources(&self, point: &RestorePoint, shards: &[ShardId]) -> Result<BTreeMap<ShardId, Source>> {
-        // The key is the index of a span, or `None` for the point's own chain.
-        let mut by_chain: BTreeMap<Option<usize>, Vec<(ShardId, &Shard)>> = BTreeMap::new();
+        // The key is the indexes of the spans, or `None` for the point's own chain.
+        let mut by_chains: BTreeMap<Option<Vec<usize>>, Vec<ShardId>> = BTreeMap::new();
         for &shard in shards {
             let (name, position) = (shard.to_string(), point.manifest.position(shard)?);
-            let mut span = None;
+            let mut spans = None;
             if !point.manifest.shards.contains_key(&name) {
-                let found = self.span_with(point, &name, position).await?;
-                span = Some(found.ok_or_else(|| Failure::refused(incomplete(&point.manifest.id, &[position.name()])))?);
+                let found = self.spans_with(point, &name, position).await?;
+                spans =
+                    Some(found.ok_or_else(|| Failure::refused(incomplete(&point.manifest.id, &[position.name()])))?);
             }
-            by_chain.entry(span).or_default().push((shard, position));
+            by_chains.entry(spans).or_default().push(shard);
         }
         let mut sources = BTreeMap::new();
-        for (span, shards) in by_chain {
-            let (repository, last) = match span {
-                None => (&point.repository, point.manifest.clone()),
-                Some(at) => {
-                    let span = &self.spans().await?[at];
-                    (&span.repository, first_reaching(span, &shards).await?)
+        for (spans, shards) in by_chains {
+            let (repository, lineage) = match spans {
+                None => (&point.repository, point.repository.lineage(point.manifest.clone()).await?),
+                Some(indexes) => {
+                    let all = self.spans().await?;
+                    let spans: Vec<&Span> = indexes.iter().map(|at| &all[*at]).collect();
+                    (&all[indexes[0]].repository, joined_lineage(&spans, &point.manifest, &shards).await?)
                 }
             };
-            let source = Source { repository: repository.clone(), lineage: repository.lineage(last).await?.into() };
-            sources.extend(shards.into_iter().map(|(shard, _)| (shard, source.clone())));
+            let source = Source { repository: repository.clone(), lineage: lineage.into() };
+            sources.extend(shards.into_iter().map(|shard| (shard, source.clone())));
         }
         Ok(sources)
     }
@@ -404,8 +442,23 @@ pub(super) fn read_intact<'a>(
     }))
 }
 
-/// Returns the first backup of a chain that reaches all these positions, so that damage to later ones does not matter.
-async fn first_reaching(span: &Span, positions: &[(ShardId, &Shard)]) -> Result<Manifest> {
+/// Returns the backups that take `shards` to their positions in `target`. `spans` continue one another, and are given
+/// newest first. Only the oldest contributes its full backup.
+async fn joined_lineage(spans: &[&Span], target: &Manifest, shards: &[ShardId]) -> Result<Vec<Manifest>> {
+    let (mut joined, mut target) = (Vec::new(), target);
+    for span in spans {
+        let mut lineage = span.repository.lineage(first_reaching(span, target, shards).await?).await?;
+        lineage.extend(joined.into_iter().skip(1));
+        (joined, target) = (lineage, &span.first);
+    }
+    Ok(joined)
+}
+
+/// Returns the first backup of a chain in which `shards` reach their positions in `target`, so that damage to later
+/// ones does not matter.
+async fn first_reaching(span: &Span, target: &Manifest, shards: &[ShardId]) -> Result<Manifest> {
+    let positions = shards.iter().map(|shard| Ok((*shard, target.position(*shard)?)));
+    let positions: Vec<(ShardId, &Shard)> = positions.collect::<Result<_>>()?;
     let chain = &span.first.chain;
     let mut manifests = read_intact(&span.repository, chain, span.repository.objects.folders(chain).await?);
     while let Some(manifest) = manifests.try_next().await? {

@@ -5,7 +5,7 @@ use std::time::Duration;
 use hansard_domain::RoomId;
 
 use super::catalog::{Catalog, RestorePoint};
-use super::manifest::{ErasedMessages, Manifest};
+use super::manifest::{ErasedMessages, Manifest, moment};
 use super::testing::{Store, position, shard_id};
 
 const HOUR_US: i64 = 3_600 * 1_000_000;
@@ -54,6 +54,42 @@ async fn point_is_complete_once_another_part_begins_before_it_and_ends_after_it(
     assert_eq!((times(0), times(1)), (vec![10, 30], vec![20, 40]));
     assert_eq!(find(&[&store], None, Some(25)).await.unwrap().until_us(), 25);
     assert!(find(&[&store], None, Some(15)).await.is_err(), "the rows of shard 1 are from a later time");
+}
+
+// Promise backups-restore.
+#[tokio::test]
+async fn time_before_another_part_began_new_chains_is_restored_from_the_joined_chains() {
+    let store = Store::new();
+    store.full("1/2", 10, &[1], |_| {}).await;
+    store.full("0/2", 15, &[0], others(&[1])).await;
+    for at_us in [30, 40] {
+        store.increment("1/2", at_us, &[1], |_| {}).await;
+        store.full("1/2", at_us, &[1], |_| {}).await;
+    }
+    store.increment("0/2", 50, &[0], others(&[1])).await;
+    store.increment("1/2", 60, &[1], |_| {}).await;
+    for (moment_us, expected) in [(25, &[10, 30, 40, 60][..]), (35, &[30, 40, 60]), (45, &[40, 60])] {
+        let point = find(&[&store], None, Some(moment_us)).await.unwrap();
+        let sources = catalog(&[&store]).await.sources(&point, &[shard_id(1)]).await.unwrap();
+        let lineage = &sources[&shard_id(1)].lineage;
+        assert_eq!(lineage.iter().map(|backup| backup.until_us).collect::<Vec<_>>(), expected);
+        assert!(lineage[0].after.is_none() && lineage[1..].iter().all(|backup| backup.after.is_some()));
+    }
+}
+
+// Promise backups-restore.
+#[tokio::test]
+async fn time_in_a_gap_between_chains_is_refused_with_a_time_that_works() {
+    let store = Store::new();
+    store.full("1/2", 10, &[1], |_| {}).await;
+    store.full("0/2", 15, &[0], others(&[1])).await;
+    store.increment("1/2", 20, &[1], |_| {}).await;
+    store.full("1/2", 30, &[1], |_| {}).await;
+    store.increment("0/2", 50, &[0], others(&[1])).await;
+    store.increment("1/2", 60, &[1], |_| {}).await;
+    let refused = find(&[&store], None, Some(25)).await.err().expect("it is refused");
+    let offered = moment(refused.split_once("--moment ").expect("a time is named").1).unwrap();
+    assert_eq!(find(&[&store], None, Some(offered)).await.unwrap().until_us(), 50);
 }
 
 // Promise backups-restore.

@@ -6,10 +6,10 @@ use anyhow::Result;
 use hansard_domain::ShardId;
 use hansard_domain::level::ADDED_SHARDS;
 use hansard_domain::part::Part;
-use hansard_objects::ObjectsError;
 use hansard_record::Record;
 use tokio::sync::watch;
 
+use super::chain_end::ChainEnd;
 use super::create::{BackupRun, ErasureBaseline, is_purged};
 use super::manifest::Manifest;
 use super::pack::Throttle;
@@ -45,44 +45,30 @@ impl BackupJob<'_> {
 
     async fn take_next(&self, full: bool, last: Option<Manifest>) -> Result<Manifest> {
         let cluster = self.record.cluster().await?;
-        let is_intact = last.is_some();
-        let newest = match last {
-            Some(last) => Some(last),
-            None => match self.repository.newest().await {
-                // A damaged backup must not prevent the next backup.
-                Err(error) if !error.is::<ObjectsError>() => {
-                    tracing::warn!(error = format!("{error:#}"), "falling back to a full backup");
-                    return self.start(None).await?.full(cluster, &ErasureBaseline::Unknown).await;
-                }
-                found => found?,
-            },
+        let end = match last {
+            Some(last) => ChainEnd::Intact(last),
+            None => self.repository.chain_end().await?,
         };
-        let Some(newest) = newest else { return self.take_first(cluster).await };
+        let (is_damaged, is_restorable) =
+            (!matches!(end, ChainEnd::Intact(_)), !matches!(end, ChainEnd::Unrestorable(_)));
+        let newest = match end {
+            ChainEnd::Absent => return self.take_first(cluster).await,
+            ChainEnd::Unreadable => return self.start(None).await?.full(cluster, &ErasureBaseline::Unknown).await,
+            ChainEnd::Intact(backup) | ChainEnd::BeforeDamage(backup) | ChainEnd::Unrestorable(backup) => backup,
+        };
         self.check_cluster(&newest, &cluster)?;
         let run = self.start(newest.cluster_key.as_deref()).await?;
         if run.predates_failover(&newest).await? {
             return run.full(cluster, &ErasureBaseline::Unknown).await;
         }
         let baseline = ErasureBaseline::Until(&newest);
+        if !is_restorable {
+            return run.full(cluster, &baseline).await;
+        }
         let first = self.repository.read(&newest.chain, &newest.chain).await.ok();
         // A new cluster key starts a new chain, so that the old key can be retired when the old chains expire.
         if full || first.iter().chain([&newest]).any(|backup| backup.cluster_key != run.cluster_key()) {
             return self.replace_chain(&run, newest).await;
-        }
-        if !is_intact {
-            // An incremental backup could not be restored if its chain has a missing object.
-            let lost = match self.repository.first_missing_object(&newest).await {
-                Err(error) if !error.is::<ObjectsError>() => Some(format!("{error:#}")),
-                lost => lost?,
-            };
-            if let Some(lost) = lost {
-                tracing::warn!(
-                    lost,
-                    backup = newest.id,
-                    "the latest backup is no longer restorable; falling back to a full backup"
-                );
-                return run.full(cluster, &baseline).await;
-            }
         }
         let point = BackupPoint::take(self.record, self.repository.part).await?;
         if !point.continues(&newest)? {
@@ -92,15 +78,19 @@ impl BackupJob<'_> {
         // The chain's age is measured by the nodes' clocks. If they were ahead when the chain began, the age is
         // negative and a new chain starts.
         let age_us = first.and_then(|first| u64::try_from(point.positions.at_us - first.until_us).ok());
-        let is_due = age_us.is_none_or(|age_us| Duration::from_micros(age_us) >= self.full_every);
+        let is_due = is_damaged || age_us.is_none_or(|age_us| Duration::from_micros(age_us) >= self.full_every);
         match run.increment(&newest, &point).await {
             Ok(taken) if is_due => {
                 self.report(&taken).await;
                 self.replace_chain(&run, taken).await
             }
-            Err(error) if is_due || is_purged(&error) => {
+            Err(error) if is_purged(&error) => {
                 tracing::info!(%error, "falling back to a full backup");
                 run.full(cluster, &baseline).await
+            }
+            Err(error) if is_due => {
+                tracing::warn!(error = format!("{error:#}"), "incremental backup failed; will retry");
+                self.replace_chain(&run, newest).await
             }
             taken => taken,
         }
@@ -179,6 +169,10 @@ impl BackupJob<'_> {
             while tokio::time::timeout(self.every, is_ended.wait_for(|ended| *ended)).await.is_err() {
                 match self.extend(&last).await {
                     Ok(taken) => last = taken,
+                    Err(error) if is_purged(&error) => {
+                        tracing::warn!(%error, "incremental backups cannot continue until the next full backup");
+                        break;
+                    }
                     Err(error) => tracing::warn!(error = format!("{error:#}"), "incremental backup failed; will retry"),
                 }
             }

@@ -3,6 +3,7 @@
 mod catalog;
 #[cfg(test)]
 mod catalog_tests;
+mod chain_end;
 mod create;
 mod cursors;
 mod erasures;

@@ -23,8 +23,11 @@ pub(crate) struct VerifyArgs {
     #[command(flatten)]
     places: StoresArgs,
     /// The backup's id [default: the latest complete backup].
-    #[arg(value_name = "ID")]
+    #[arg(long, value_name = "ID")]
     id: Option<String>,
+    /// The same as --id.
+    #[arg(value_name = "ID", conflicts_with = "id")]
+    positional_id: Option<String>,
     /// A directory with enough free space for a temporary copy of all data [default: the system's temporary directory].
     #[arg(long, value_name = "DIR")]
     scratch: Option<PathBuf>,
@@ -58,7 +61,8 @@ impl VerifyArgs {
 
 pub(super) async fn run(args: VerifyArgs) -> Result<Exit> {
     let catalog = Catalog::open(&args.places.store).await?;
-    let point = catalog.find(args.id.as_deref(), None, &|shard| args.wants(shard)).await?;
+    let id = args.id.as_deref().or(args.positional_id.as_deref());
+    let point = catalog.find(id, None, &|shard| args.wants(shard)).await?;
     let target = &point.manifest;
     let mut confined = target.positions().filter(|(_, shard)| !shard.confined.is_empty() && args.wants(shard));
     if let (None, Some((_, shard))) = (&args.site, confined.next()) {

@@ -2,7 +2,7 @@
 //! meanwhile.
 
 #[path = "../../../platform/antivirus/tests/servers/mod.rs"]
-mod servers;
+pub(crate) mod servers;
 
 use std::io::{Read, Write};
 use std::net::{Shutdown, TcpListener, TcpStream};

@@ -12,10 +12,11 @@ use hansard_runtime::{Entropy, OsEntropy};
 use serde_json::Value;
 
 use crate::{
-    backup::{create, run, start_from},
+    backup::{create, restore, run, start_from},
     harness::{Cluster, DENVER, eventually, hansard},
     record::worker,
     traffic::client,
+    worker_parts::SeparateWorkers,
 };
 
 const OPERATORS: [&str; 4] = ["--by", "Ann Smith", "--by", "Bob Jones"];
@@ -68,6 +69,14 @@ impl Planned {
         let mut command = backup(&["restore", "--name", name, "--site", site, "--advertise", &address], stores);
         run(command.args(OPERATORS).arg("--plan").arg(&self.file).arg("--data").arg(data))
     }
+}
+
+/// Lists a directory in ascending order.
+fn names_in(folder: &Path) -> Vec<String> {
+    let entries = std::fs::read_dir(folder).unwrap();
+    let mut names: Vec<String> = entries.map(|entry| entry.unwrap().file_name().into_string().unwrap()).collect();
+    names.sort();
+    names
 }
 
 fn contains(folder: &Path, text: &str) -> bool {
@@ -128,7 +137,10 @@ async fn grown_cluster_is_backed_up_in_two_parts_and_restored_on_two_nodes() {
     let listed = list(&store);
     assert_eq!(listed.iter().filter(|backup| backup["kind"] == "full").count(), 2, "{listed:?}");
     assert!(listed.iter().any(|backup| backup["id"] == point && backup["restorable"] == true), "{listed:?}");
-    assert!(verify(&[&point]).unwrap().contains("is valid: verified"));
+    for id in [&[point.as_str()][..], &["--id", &point]] {
+        assert!(verify(id).unwrap().starts_with(&format!("{point} is valid: verified")));
+    }
+    assert_eq!(verify(&[&point, "--id", &point]).unwrap_err().0, 2);
 
     let plan = Planned::new(folders.path(), &[&store], &["boston", "denver"], &["--id", &point]).unwrap();
     let spare = folders.path().join("spare");
@@ -155,6 +167,61 @@ async fn grown_cluster_is_backed_up_in_two_parts_and_restored_on_two_nodes() {
         );
         assert!(alice.send(room, "new").await.expect("sent").seq > 1_000_000);
     }
+}
+
+// Promise backups-restore: A chain that has a damaged incremental backup continues from the backup before it, until
+// the full backup that replaces the chain is complete.
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn damaged_chain_continues_until_it_is_replaced() {
+    let folders = tempfile::tempdir().unwrap();
+    let store = folders.path().join("backup");
+    let cluster = Cluster::start(&["--nodes", "1", "--routers", "1", "--shards", "1", "--no-search"]);
+    let verify = |id: &str| run(backup(&["verify", "--id", id], &[&store]).arg("--scratch").arg(folders.path()));
+    cluster.run("alice", 0, &["room", "create", "kept"]);
+    let mut chain = take(&cluster, &store, "worker.toml", "0/1");
+    for damaged_file in ["-log-", "manifest.json"] {
+        cluster.run("alice", 0, &["send", "kept", "text"]);
+        let damaged = take(&cluster, &store, "worker.toml", "0/1");
+        let folder = store.join(&chain).join(&damaged);
+        let file = names_in(&folder).into_iter().find(|name| name.contains(damaged_file)).unwrap();
+        std::fs::write(folder.join(file), "{").unwrap();
+        let full = take(&cluster, &store, "worker.toml", "0/1");
+        let later: Vec<String> = names_in(&store.join(&chain)).into_iter().filter(|id| *id > damaged).collect();
+        assert!(later.len() == 2 && later[0] < full && full < later[1], "{full}: {later:?}");
+        assert!(verify(&damaged).is_err());
+        for id in later.iter().chain([&full]) {
+            verify(id).expect("the backup is valid");
+        }
+        chain = full;
+    }
+}
+
+// Promise backups-restore.
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn time_before_another_part_began_a_new_chain_can_be_restored() {
+    let folders = tempfile::tempdir().unwrap();
+    let store = folders.path().join("backup");
+    let cluster = Cluster::start(&["--nodes", "1", "--routers", "1", "--shards", "2", "--no-search"]);
+    let part = |part| take(&cluster, &store, "worker.toml", part);
+    let send = |text| cluster.run("alice", 0, &["send", "kept", text]);
+    cluster.fill_only("alice", &["1".to_owned()]);
+    cluster.run("alice", 0, &["room", "create", "kept"]);
+    part("1/2");
+    part("0/2");
+    send("in time");
+    let moment = chrono::Utc::now().to_rfc3339();
+    send("too late");
+    let settings = cluster.data().join("dev/worker.toml");
+    run(backup(&["create", "--full", "--part", "1/2"], &[&store]).arg("--config").arg(settings)).expect("a backup");
+    send("too late");
+    part("0/2");
+    part("1/2");
+    drop(cluster);
+    let cluster = start_from(&["--nodes", "1", "--routers", "1", "--no-search"], |first| {
+        restore(&store, first, &["--moment", &moment]).expect("restored");
+    });
+    let history = cluster.run("alice", 0, &["history", "kept"]);
+    assert!(history.contains("in time") && !history.contains("too late"), "{history}");
 }
 
 // Promise backups-restore.
@@ -188,19 +255,22 @@ async fn incremental_backups_continue_during_a_full_backup() {
     run(backup(&["verify"], &[&store]).arg("--scratch").arg(folders.path())).expect("the backup is valid");
 }
 
-// Promise confined-stays-inside: A confined shard reaches only the stores, drills and restored nodes of its sites.
+// Promise confined-stays-inside: A confined shard reaches only the stores, workers, drills and restored nodes of its
+// sites.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn confined_shard_is_backed_up_and_restored_only_at_its_sites() {
+async fn confined_shard_reaches_only_the_backups_and_workers_of_its_sites() {
     const MARKER: &str = "numbatmarker";
     let folders = tempfile::tempdir().unwrap();
     let [outside, inside, first, second] = ["outside", "inside", "first", "second"].map(|it| folders.path().join(it));
-    let cluster = Cluster::start(&["--offices", "--no-search", "--no-files", "--no-push"]);
+    let workers = SeparateWorkers::new();
+    let cluster = workers.start_offices();
     cluster.add_shards("operator1", 1, &["--confined", "boston,denver"]);
     let room = cluster.run("bob", DENVER, &["room", "create", "confined", "--office", "denver"]);
     take(&cluster, &inside, "worker-denver.toml", "0/1");
     cluster.run("bob", DENVER, &["send", room.trim(), MARKER]);
     let point = take(&cluster, &outside, "worker-bangalore.toml", "0/1");
     take(&cluster, &inside, "worker-denver.toml", "0/1");
+    workers.search_and_scan_only_inside(&cluster, room.trim()).await;
     drop(cluster);
     assert_eq!([&inside, &outside].map(|store| contains(store, MARKER)), [true, false]);
 

@@ -18,10 +18,10 @@ use crate::{
 
 /// An SMTP server that stores the e-mails it receives.
 #[derive(Clone, Default)]
-struct MailServer(Arc<Mutex<Vec<String>>>);
+pub(crate) struct MailServer(Arc<Mutex<Vec<String>>>);
 
 impl MailServer {
-    fn listen(&self, listener: TcpListener) {
+    pub(crate) fn listen(&self, listener: TcpListener) {
         let server = self.clone();
         thread::spawn(move || {
             for stream in listener.incoming().flatten() {
@@ -54,7 +54,7 @@ impl MailServer {
         Some(())
     }
 
-    fn to(&self, address: &str) -> Vec<String> {
+    pub(crate) fn to(&self, address: &str) -> Vec<String> {
         let to = |email: &&String| email.lines().any(|line| line.starts_with("To:") && line.contains(address));
         self.0.lock().unwrap().iter().filter(to).cloned().collect()
     }

@@ -85,7 +85,9 @@ async fn files_stay_in_the_site_store(cluster: &Cluster, Confined { room, .. }: 
     eventually("the erased file is deleted", || !has_files("files-boston")).await;
 
     let carol = client(cluster, "carol").await;
-    let anywhere = carol.upload("plain.txt", &mut Cursor::new("no room")).await.expect("uploaded");
+    // An upload that names no room is not confined, but its name and content are stored only in encrypted form.
+    let anywhere = carol.upload(MARKER, &mut Cursor::new(MARKER)).await.expect("uploaded");
+    assert!(has_files("files") && files_with(&cluster.data().join("files"), MARKER).is_empty());
     let inside = carol.upload_to(room, "plain.txt", &mut Cursor::new("for the room")).await.expect("uploaded");
     for (target, upload) in [(room.as_str(), anywhere), (cluster.room("general"), inside)] {
         let refused = carol.send_draft(target, &Draft::new("wrong store").attaching(upload)).await.unwrap_err();

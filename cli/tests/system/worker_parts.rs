@@ -1,16 +1,28 @@
-//! Workers that run in parts, in a cluster that grows.
+//! Workers that run in parts or at several sites, in a cluster that grows.
 
+use std::collections::BTreeSet;
+use std::io::{BufRead, BufReader};
+use std::net::TcpListener;
+use std::path::Path;
 use std::process::{Child, Command, Stdio};
-use std::sync::Arc;
+use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
+use data_encoding::BASE64;
+use hansard_domain::part::Part;
 use hansard_proto::cluster::v1::ListReplicasRequest;
 use hansard_proto::cluster::v1::record_service_client::RecordServiceClient;
 use hansard_proto::rpc::Status;
 use hansard_proto::v1::{SearchMessagesRequest, SearchMessagesResponse, Visibility};
 use hansard_runtime::net::{Role, TcpTransport, Tls, TlsPaths, channel};
+use serde_json::{Value, json};
 
-use crate::harness::{Cluster, Over, Person, TEST_TIMEOUT, eventually, hansard, metric};
+use crate::antivirus::servers::{Clamd, SAFE};
+use crate::backup::run;
+use crate::caller::{Caller, text};
+use crate::digest::MailServer;
+use crate::harness::{BANGALORE, Browser, Cluster, DENVER, Over, Person, TEST_TIMEOUT, eventually, hansard, metric};
+use crate::people::{http, scim_token};
 
 /// One part of a worker, which is killed when it is dropped.
 pub struct RunningPart(Child);
@@ -112,6 +124,160 @@ async fn search_parts_merge_follow_an_added_shard_and_report_a_missing_part() {
     })
     .await;
     assert_eq!(metric(node, "hansard_node_search_uncovered_shards"), 0);
+}
+
+/// Starts a proxy that refuses every tunnel. Returns its URL, and the hosts and ports that were requested.
+fn recording_proxy() -> (String, Arc<Mutex<BTreeSet<String>>>) {
+    let listener = TcpListener::bind("127.0.0.1:0").unwrap();
+    let (url, targets) = (format!("http://{}", listener.local_addr().unwrap()), Arc::new(Mutex::new(BTreeSet::new())));
+    let recorded = targets.clone();
+    // The thread runs until the test process exits.
+    std::thread::spawn(move || {
+        for stream in listener.incoming().flatten() {
+            let request = BufReader::new(stream).lines().next().and_then(Result::ok).unwrap_or_default();
+            recorded.lock().unwrap().extend(request.split(' ').nth(1).map(str::to_owned));
+        }
+    });
+    (url, targets)
+}
+
+// Promise users-are-informed: Each user is notified by exactly one part, also about a room in an added shard.
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn push_and_digest_parts_notify_only_their_own_users() {
+    let cluster = Cluster::start(&["--nodes", "1", "--routers", "1", "--shards", "1", "--no-search", "--no-push"]);
+    // Only browser sessions can subscribe, so the candidates become demo users.
+    let names: Vec<String> = (0..64).map(|number| format!("user{number}")).collect();
+    let path = cluster.data().join("dev/router1.toml");
+    let demo_users = format!("demo_people = [\"alice\",\"{}\",", names.join("\",\""));
+    let settings = std::fs::read_to_string(&path).unwrap().replace("demo_people = [\"alice\",", &demo_users);
+    std::fs::write(&path, settings).unwrap();
+    cluster.restart_child("router1");
+    let key = cluster.data().join("vapid.key");
+    run(hansard().args(["key", "vapid"]).arg(&key)).expect("a key");
+    let parts = ["0/2", "1/2"].map(|part| {
+        let (mail, listener) = (MailServer::default(), TcpListener::bind("127.0.0.1:0").unwrap());
+        let (smtp, (proxy, pushed)) = (format!("smtp://{}", listener.local_addr().unwrap()), recording_proxy());
+        mail.listen(listener);
+        let (mut push, mut digest) = (worker(&cluster, "push"), worker(&cluster, "digest"));
+        push.args(["--contact", "mailto:it@example.com", "--push-hosts", "*.push.example.com"]);
+        push.arg("--vapid-key").arg(&key).env("HANSARD_PROXY", proxy);
+        digest.args(["--smtp-url", &smtp, "--smtp-plaintext", "--away-minutes", "0", "--look-seconds", "1"]);
+        digest.args(["--mail-from", "chat@example.com", "--public-url", "https://chat.example.com"]);
+        let running = [push, digest].map(|mut command| {
+            command.args(["--part", part, "--metrics-listen", "127.0.0.1:0"]).stdout(Stdio::null());
+            RunningPart(command.spawn().unwrap())
+        });
+        (part.parse::<Part>().unwrap(), pushed, mail, running)
+    });
+    let (alice, directory) = (Caller::new(&cluster, "alice"), scim_token(&cluster));
+    eventually("a push part has published its key", || {
+        let listed = alice.ok("AccountService/ListPushSubscriptions", json!({}));
+        listed["serverKey"].as_str().is_some_and(|key| !key.is_empty())
+    })
+    .await;
+
+    // Ids are random, so users are created until each part has one.
+    let mut candidates = names.into_iter().map(|name| {
+        let user = json!({"userName": name, "externalId": name, "emails": [{"value": format!("{name}@example.com")}]});
+        assert_eq!(http(&cluster, "POST", "/scim/v2/Users", &directory, &user).0, 201);
+        (Caller::new(&cluster, &name), name)
+    });
+    let users = parts
+        .each_ref()
+        .map(|(part, ..)| candidates.find(|(user, _)| part.has_person(user.id.parse().unwrap())).unwrap());
+    cluster.fill_only("alice", &cluster.add_shards("alice", 1, &[]));
+    for (user, name) in &users {
+        let subscription = json!({
+            "endpoint": format!("https://{name}.push.example.com/device"),
+            "p256dh": BASE64.encode(rcgen::KeyPair::generate().unwrap().public_key_raw()),
+            "auth": BASE64.encode(&[7; 16]),
+            "timeZone": "UTC",
+        });
+        let (browser, site) = (Browser::new(), &user.router.url);
+        browser.post(site, "/v1/sign-in/demo", &json!({"name": name}).to_string());
+        let token = browser.token(site).expect("signed in");
+        let session = Caller { id: user.id.clone(), router: user.router.clone(), token };
+        session.ok("AccountService/SubscribePush", subscription);
+    }
+    let room = alice.room("added", "PRIVATE", &[&users[0].0, &users[1].0]);
+    cluster.run("alice", 0, &["send", &room, "hello", "--mention-all"]);
+
+    let emails = |mail: &MailServer| users.each_ref().map(|(_, name)| mail.to(&format!("{name}@example.com")).len());
+    eventually("each part has sent a push and an e-mail", || {
+        parts.iter().all(|(_, pushed, mail, _)| !pushed.lock().unwrap().is_empty() && emails(mail) != [0, 0])
+    })
+    .await;
+    assert_eq!(parts.each_ref().map(|(_, _, mail, _)| emails(mail)), [[1, 0], [0, 1]]);
+    for ((_, pushed, ..), (_, name)) in parts.iter().zip(&users) {
+        assert_eq!(*pushed.lock().unwrap(), BTreeSet::from([format!("{name}.push.example.com:443")]));
+    }
+}
+
+/// The file stores and indexes of a cluster whose search and scan workers are separate processes.
+pub struct SeparateWorkers(tempfile::TempDir);
+
+impl SeparateWorkers {
+    pub fn new() -> Self {
+        Self(tempfile::tempdir().unwrap())
+    }
+
+    fn path(&self, name: &str) -> String {
+        self.0.path().join(name).to_str().unwrap().to_owned()
+    }
+
+    fn site_files(&self) -> String {
+        format!("boston={}", self.path("files-boston"))
+    }
+
+    /// Starts three offices whose nodes host no workers.
+    pub fn start_offices(&self) -> Cluster {
+        let files = format!("files = {:?}", self.path("files"));
+        let site_files = format!("site_files = [{:?}]", self.site_files());
+        let settings = ["--router-setting", &files, "--router-setting", &site_files];
+        Cluster::start(&[["--offices", "--no-search", "--no-files", "--no-push"], settings].concat())
+    }
+
+    /// Starts a site's workers. The scan worker has all stores, so only its certificate can make it skip a shard.
+    fn start_at(&self, cluster: &Cluster, site: &str, clamd: &Clamd) -> [RunningPart; 2] {
+        let worker = |kind: &str| {
+            let mut command = hansard();
+            command.args(["worker", kind, "--name", &format!("{kind}-{site}"), "--config"]);
+            command.arg(cluster.data().join(format!("dev/worker-{site}.toml"))).stdout(Stdio::null());
+            command
+        };
+        let (mut search, mut scan) = (worker("search"), worker("scan"));
+        search.args(["--folder", &self.path(site)]);
+        scan.args(["--scanner", &clamd.socket(), "--files", &self.path("files"), "--site-files", &self.site_files()]);
+        scan.args(["--files-max-bytes", "10000000", "--metrics-listen", "127.0.0.1:0"]);
+        [search, scan].map(|mut command| RunningPart(command.spawn().unwrap()))
+    }
+
+    /// Checks that only workers at its sites handle `confined`, a room of Bob's that is confined to Boston and Denver.
+    pub async fn search_and_scan_only_inside(&self, cluster: &Cluster, confined: &str) {
+        let (clamd, sent, copy) = (Clamd::start(SAFE), self.path("notes.txt"), self.path("copy"));
+        std::fs::write(&sent, "Nothing to see.").unwrap();
+        let send = |room: &str, message: &str| {
+            let commit = cluster.run("bob", DENVER, &["send", room, message, "--file", &sent, "--output", "json"]);
+            text(&serde_json::from_str::<Value>(&commit).unwrap()["seq"])
+        };
+        let open = |room: &str, seq: &str| {
+            run(&mut cluster.command("bob", DENVER, &["file", "get", room, seq, "--to", &format!("{copy}-{room}")]))
+        };
+        let _outside = self.start_at(cluster, "bangalore", &clamd);
+        let (general, confined_seq) = (cluster.room("general"), send(confined, "fox 1"));
+        assert!(!Path::new(&self.path("files/files")).exists() && Path::new(&self.path("files-boston/files")).exists());
+        let general_seq = send(general, "fox 2");
+        let mut bob = Person::connect(cluster, Over::Grpc, BANGALORE, "bob").await;
+        assert!(wait_for_hits(&mut bob, &[2]).await, "the result must be marked as incomplete");
+        eventually("the unconfined file is scanned", || open(general, &general_seq).is_ok()).await;
+        assert!(open(confined, &confined_seq).unwrap_err().1.contains("waiting for a virus scan"));
+
+        let inside = self.start_at(cluster, "denver", &clamd);
+        eventually("the confined file is scanned", || open(confined, &confined_seq).is_ok()).await;
+        assert!(!wait_for_hits(&mut bob, &[2, 1]).await);
+        drop(inside);
+        assert!(wait_for_hits(&mut bob, &[2]).await, "the index outside still lacks the room");
+    }
 }
 
 #[test]
