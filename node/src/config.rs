@@ -2,7 +2,7 @@
 
 use std::{path::PathBuf, sync::Arc, time::Duration};
 
-use hansard_domain::level::NEWEST;
+use hansard_domain::{level::NEWEST, limits::MAX_NODES};
 use hansard_runtime::{
     Clock, Entropy,
     net::{TlsPaths, Transport},
@@ -191,6 +191,9 @@ impl NodeConfig {
         if self.shards == 0 || self.shards > MAX_SHARDS {
             return refuse(format!("shards must be 1 to {MAX_SHARDS}, not {}", self.shards));
         }
+        if self.bootstrap_expect as usize > MAX_NODES {
+            return refuse(format!("bootstrap-expect must be at most {MAX_NODES}, not {}", self.bootstrap_expect));
+        }
         if self.bootstrap_expect as usize > self.seeds.len() {
             return refuse(format!(
                 "bootstrap-expect is {}, but only {} seeds are given: list every initial node, including this one",
@@ -276,6 +279,7 @@ mod tests {
         assert!(NodeConfig::new("n1", "boston", "/nonexistent").check().is_ok());
         assert!(refusal(|config| config.listen = "0.0.0.0:1".into()).contains("allow-plaintext"));
         assert!(refusal(|config| config.bootstrap_expect = 3).contains("initial node"));
+        assert!(refusal(|config| config.bootstrap_expect = 1_025).contains("at most 1024"));
         assert!(refusal(|config| config.shards = 0).contains("shards"));
         assert!(refusal(|config| config.drain_wait = Duration::from_secs(91)).contains("at most 90"));
         assert!(refusal(|config| config.site.clear()).contains("site"));

@@ -3,6 +3,7 @@
 use std::ops::Deref;
 use std::sync::Arc;
 
+use hansard_domain::Refusal;
 use hansard_domain::meta::{MetaCommand, MetaOutcome, MetaView};
 use hansard_failpoint::{self as failpoint, Point};
 use tokio::sync::watch;
@@ -34,9 +35,14 @@ impl MetaShard {
         MetaShard { replica, proposals, view }
     }
 
-    /// Proposes a command and waits until it is applied on this node, and so visible in `view`.
+    /// Proposes a command and waits until it is applied on this node, and so visible in `view`. A command that replicas
+    /// could not decode is refused without being proposed.
     pub async fn propose(&self, command: MetaCommand) -> Result<MetaOutcome, ProposeError> {
         self.require_serving()?;
+        if !command.is_decodable() {
+            tracing::warn!(kind = command.action.kind().name(), "refusing a command that exceeds a limit of meta");
+            return Ok(MetaOutcome::Refused(Refusal::InvalidContent));
+        }
         let outcome = self.proposals.propose(command, self.replica.inner.tuning.propose_timeout).await;
         failpoint::pass(Point::MetaAnswer);
         outcome

@@ -2,7 +2,10 @@
 
 use std::time::Duration;
 
-use hansard_domain::{PersonId, limits::SLOTS};
+use hansard_domain::{
+    PersonId,
+    limits::{MAX_VOTERS, SLOTS},
+};
 use hansard_node::{RunError, run};
 use hansard_proto::cluster::v1::{self as wire, peer_service_client::PeerServiceClient};
 use hansard_runtime::net::{Role, TcpTransport, channel};
@@ -32,6 +35,21 @@ async fn three_empty_nodes_bootstrap_a_cluster_that_survives_restart() {
     cluster.ready().await;
     assert_eq!(cluster.id(0), id, "a node keeps its id with its disk");
     assert_eq!(router.send_message(ALICE, room, "after").await, 4);
+    cluster.shutdown().await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 4)]
+async fn more_nodes_than_a_placement_lists_bootstrap_and_keep_five_meta_voters() {
+    let cluster = Cluster::start(MAX_VOTERS + 1).await;
+    let has_five_voters = || {
+        let status = cluster.nodes[0].as_ref().unwrap().inspector().report().unwrap().cluster.unwrap_or_default();
+        status.shards.iter().any(|shard| shard.name == "meta" && shard.voters.len() == 5 && shard.epoch > 1)
+    };
+    eventually("meta has five voters, and has recorded them", has_five_voters).await;
+    let router = Router::new(&cluster);
+    assert_eq!(router.placement().await.nodes.len(), MAX_VOTERS + 1);
+    let room = router.create_room(ALICE).await;
+    assert_eq!(router.send_message(ALICE, room, "hello").await, 2);
     cluster.shutdown().await;
 }
 

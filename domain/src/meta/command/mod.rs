@@ -391,6 +391,12 @@ impl MetaCommand {
         if command.level.max(FIRST) == level { Ok(command) } else { Err(r.malformed()) }
     }
 
+    /// Whether replicas can decode the command. Only decoding checks the lengths of its lists and texts, and a
+    /// committed entry that fails there stops `meta` on every node.
+    pub fn is_decodable(&self) -> bool {
+        Self::decode(&self.encode()).is_ok()
+    }
+
     fn encode_to(&self, out: &mut Vec<u8>) {
         out.put_array(self.request.as_bytes());
         out.put_array(self.actor.as_bytes());

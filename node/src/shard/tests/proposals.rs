@@ -1,5 +1,6 @@
 use std::time::Duration;
 
+use hansard_domain::limits::MAX_VOTERS;
 use hansard_domain::meta::{MetaAction, MetaCommand, MetaOutcome, NodeInfo as MetaNode};
 use hansard_domain::{Action, ClusterId, Content, Outcome, PersonId, Refusal, RequestId, Role, Salt, read};
 
@@ -188,7 +189,7 @@ async fn reads_see_all_earlier_acknowledged_writes() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn meta_applies_a_proposal_and_updates_its_view() {
+async fn meta_applies_only_decodable_proposals_and_updates_its_view() {
     let cluster = Cluster::idle(1, Kind::Simulated, tuning()).await;
     let meta = cluster.nodes[0].host().start_meta().await.expect("meta starts");
     meta.initialize(cluster.infos(&[0])).await.expect("bootstraps");
@@ -211,6 +212,9 @@ async fn meta_applies_a_proposal_and_updates_its_view() {
         salt: Salt([0; 32]),
         action,
     };
+    let undecodable = MetaAction::SetPlacement { shard: SHARD, voters: (0..=MAX_VOTERS as u64).collect(), epoch: 2 };
+    let refused = meta.propose(MetaCommand { action: undecodable, ..command.clone() }).await;
+    assert_eq!(refused, Ok(MetaOutcome::Refused(hansard_domain::Refusal::InvalidContent)));
     let outcome = meta.propose(command).await.expect("an outcome");
     assert!(!matches!(outcome, MetaOutcome::Refused(_)), "{outcome:?}");
     assert_eq!(meta.view().borrow().cluster, Some(id));
