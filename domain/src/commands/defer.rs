@@ -6,7 +6,7 @@ use crate::base::ids::PersonId;
 use crate::base::kind::Kind;
 use crate::base::refusal::Refusal;
 use crate::dedup::Fingerprint;
-use crate::meta::deferred::{Deferred, DeferredHead, MAX_DEFERRED, is_deferrable, key, read_content};
+use crate::meta::deferred::{Deferred, DeferredHead, capacity, is_deferrable, key, read_content};
 use crate::proposal::command::Action;
 use crate::proposal::outcome::Outcome;
 use crate::stage::Stage;
@@ -23,7 +23,7 @@ pub(super) fn enqueue(stage: &mut Stage<'_>, allowed: &Allowed<'_>) -> Result<Do
         return Ok(Done::Refused(Refusal::InvalidContent));
     };
     let (count, index) = (count(stage)?, stage.warm.head.size);
-    if count >= MAX_DEFERRED {
+    if count >= capacity(command.level) {
         return Ok(Done::Refused(Refusal::TooMany));
     }
     // The content is withheld, because the entry in `meta` records it again.

@@ -12,4 +12,4 @@ pub use revocations::{LOCKED_OUT, Revocations, revoked_activity_request};
 pub use rows::{Deferred, DeferredHead, MAX_DEFERRED, all, head};
 pub use trial::{Trial, dry_run, is_deferrable, trial};
 
-pub(crate) use rows::{key, read_content};
+pub(crate) use rows::{capacity, key, read_content};

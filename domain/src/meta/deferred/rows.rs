@@ -6,6 +6,7 @@ use std::fmt::Write as _;
 use crate::base::ids::{PersonId, RequestId};
 use crate::base::kind::Kind;
 use crate::base::wire::{CodecError, Reader, Write};
+use crate::level::UNLIMITED_REVOCATIONS;
 use crate::limits::MAX_TEXT_BYTES;
 use crate::meta::command::MetaAction;
 use crate::model::content::Content;
@@ -15,6 +16,11 @@ use crate::store::rows::{Rows, Table, expect_intact};
 
 /// The maximum number of deferred commands in one shard. Routers receive all deferred revocations in a single message.
 pub const MAX_DEFERRED: u64 = 8_192;
+
+/// The number of sign-outs that a shard can defer in addition, from feature level 4. Each ends a different credential,
+/// so one user cannot use them up. The limit bounds the cost of one more command, for which a node reads the whole
+/// queue again and sends its revocations to the routers: about 2 MB for this many sign-outs.
+pub(super) const MAX_DEFERRED_SIGN_OUTS: u64 = 50_000;
 
 const VERSION: u8 = 1;
 
@@ -44,6 +50,11 @@ pub struct DeferredHead {
     pub count: u64,
     /// The timestamp of the last change, in microseconds UTC, or 0 if no command was ever deferred.
     pub changed_us: i64,
+}
+
+/// Returns how many commands of all kinds a shard can defer at a feature level.
+pub(crate) const fn capacity(level: u64) -> u64 {
+    if level >= UNLIMITED_REVOCATIONS { MAX_DEFERRED + MAX_DEFERRED_SIGN_OUTS } else { MAX_DEFERRED }
 }
 
 pub(crate) fn key(index: u64) -> [u8; 8] {

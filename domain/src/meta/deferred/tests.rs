@@ -1,5 +1,5 @@
 use super::revocations::{LOCKED_OUT, Revocations};
-use super::rows::{Deferred, all, head};
+use super::rows::{Deferred, MAX_DEFERRED, MAX_DEFERRED_SIGN_OUTS, all, head};
 use super::trial::{Trial, trial};
 use crate::base::ids::{ClusterId, PersonId, ShardId};
 use crate::base::refusal::Refusal;
@@ -30,6 +30,8 @@ struct Site {
     meta: Meta,
     rows: MemRows,
     first: World,
+    /// The feature level at which commands are deferred.
+    level: u64,
     batches: Vec<(String, Vec<u8>)>,
 }
 
@@ -62,7 +64,7 @@ impl Site {
     fn new() -> Self {
         let rows = MemRows::default();
         let Ok(meta) = Meta::load(&rows);
-        let mut site = Self { meta, rows, first: World::empty(), batches: Vec::new() };
+        let mut site = Self { meta, rows, first: World::empty(), level: 3, batches: Vec::new() };
         let nodes = vec![NodeInfo { id: 1, name: "node1".into(), site: "boston".into(), address: "host:1".into() }];
         let (cluster, shards) = (ClusterId::from_bytes([8; 16]), vec![(ShardId::from_bytes([1; 16]), vec![1])]);
         let bootstrap = MetaAction::Bootstrap { cluster, nodes, meta: vec![1], shards, for_load_tests: false };
@@ -90,17 +92,21 @@ impl Site {
     }
 
     fn apply(&mut self, command: Command) {
-        let commands = vec![Command { level: 3, ..command }];
+        let commands = vec![Command { level: self.level, ..command }];
         let batch = Batch { commands: commands.clone() };
         assert_eq!(Batch::decode(&batch.encode()).as_ref(), Ok(&batch));
         self.batches.push((commands[0].action.number().to_string(), batch.encode().to_vec()));
         assert!(matches!(self.first.apply(commands)[0], Outcome::Committed { .. }));
     }
 
+    fn decide(&self, waiting: &[Deferred], command: MetaCommand) -> Trial {
+        let Ok(decision) = trial(&self.rows, self.meta.view(), waiting, &MetaCommand { level: self.level, ..command });
+        decision
+    }
+
     /// Submits a command to the isolated office. Returns `None` if the command is deferred, and otherwise the reason.
     fn submit(&mut self, number: u64, actor: PersonId, rule: RuleId, action: MetaAction) -> Option<Trial> {
-        let Ok(decision) =
-            trial(&self.rows, self.meta.view(), &self.waiting(), &meta_command(number, actor, rule, action));
+        let decision = self.decide(&self.waiting(), meta_command(number, actor, rule, action));
         let Trial::Defer(defer, content) = decision else { return Some(decision) };
         self.apply(command(number, actor, defer, &content));
         None
@@ -168,6 +174,56 @@ fn user_at_deferred_session_limit_can_still_sign_out() {
     assert_eq!(site.submit(40, CID, OWN, end.clone()), Some(Trial::Refused(Refusal::CredentialUnknown)));
     assert_eq!(site.submit(41, BOB, OWN, end), None);
     assert_eq!(Revocations::of(&site.waiting()).tokens, [id.to_string()]);
+}
+
+fn sign_out(number: u8) -> MetaAction {
+    MetaAction::Account(AccountAction::EndCredential(id_of_hash(&[number; 32])))
+}
+
+fn revoke_token() -> MetaAction {
+    MetaAction::RevokeToken { token: "stolen".into(), expires_s: 0 }
+}
+
+// Promise revoked-within-a-second.
+#[test]
+fn full_queue_accepts_sign_outs_from_level_4() {
+    let (mut site, too_many) = (Site::new(), Some(Trial::Refused(Refusal::TooMany)));
+    site.commit(meta_command(10, BOB, OWN, secret(CredentialKind::Browser, 1)));
+    let Trial::Defer(defer, content) = site.decide(&[], meta_command(99, ANN, OPERATES, revoke_token())) else {
+        panic!("a revocation is deferred")
+    };
+    let filler = |number| Command { level: 3, ..command(1_000 + number, ANN, defer, &content) };
+    let outcomes = site.first.apply((0..=MAX_DEFERRED).map(filler).collect());
+    assert_eq!(outcomes.last(), Some(&Outcome::Refused(Refusal::TooMany)));
+    assert_eq!(site.submit(100, BOB, OWN, sign_out(1)), too_many, "replicas of release 0.3 would refuse it");
+
+    site.level = 4;
+    assert_eq!(site.submit(101, BOB, OWN, sign_out(1)), None);
+    assert_eq!(Revocations::of(&site.waiting()).tokens.last(), Some(&id_of_hash(&[1; 32]).to_string()));
+    assert_eq!(site.submit(102, BOB, OWN, sign_out(1)), Some(Trial::Refused(Refusal::CredentialUnknown)));
+    assert_eq!(site.submit(103, BOB, OWN, secret(CredentialKind::Browser, 61)), too_many);
+    assert_eq!(site.submit(104, ANN, OPERATES, revoke_token()), too_many);
+}
+
+// Promise resources-are-bounded.
+#[test]
+fn sign_outs_have_their_own_limit_and_leave_room_for_other_commands() {
+    let mut site = Site { level: 4, ..Site::new() };
+    for number in 1..=60 {
+        site.commit(meta_command(u64::from(number) + 10, BOB, OWN, secret(CredentialKind::Browser, number)));
+    }
+    for number in 1..60 {
+        assert_eq!(site.submit(u64::from(number) + 100, BOB, OWN, sign_out(number)), None);
+    }
+    let of_cid = Deferred { actor: CID, holder: Some(CID), ..site.waiting().remove(0) };
+    let mut waiting = vec![of_cid; MAX_DEFERRED_SIGN_OUTS as usize];
+    let last = meta_command(200, BOB, OWN, sign_out(60));
+    assert_eq!(site.decide(&waiting, last.clone()), Trial::Refused(Refusal::TooMany));
+    for (actor, rule, action) in [(ANN, OPERATES, revoke_token()), (BOB, OWN, secret(CredentialKind::Browser, 61))] {
+        assert!(matches!(site.decide(&waiting, meta_command(201, actor, rule, action)), Trial::Defer(..)));
+    }
+    waiting.pop();
+    assert!(matches!(site.decide(&waiting, last), Trial::Defer(..)));
 }
 
 // Promise rolling-upgrades.

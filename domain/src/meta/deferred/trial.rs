@@ -2,11 +2,12 @@
 //! therefore never allows a command that `meta` would have refused at their last contact.
 
 use super::revocations::credentials_fingerprint;
-use super::rows::{Deferred, MAX_DEFERRED, content_of};
+use super::rows::{Deferred, MAX_DEFERRED, MAX_DEFERRED_SIGN_OUTS, content_of};
 use crate::audit_log::head::Head;
 use crate::base::ids::{CredentialId, PersonId, ShardId};
 use crate::base::refusal::Refusal;
 use crate::dedup::{DedupRow, Fingerprint};
+use crate::level::UNLIMITED_REVOCATIONS;
 use crate::meta::apply::effect;
 use crate::meta::command::account::AccountAction;
 use crate::meta::command::{MetaAction, MetaCommand};
@@ -22,7 +23,7 @@ use crate::store::dyn_rows::{DynRows, ErrorTrap, ReadFailed};
 use crate::store::keys;
 use crate::store::rows::{Rows, Table, expect_intact};
 
-/// Per-user limits during a partition: on new sessions, and on all deferred commands about the user's own credentials.
+/// Per-user limits during a partition: on new sessions, and on the commands about the user's own credentials.
 const MAX_OWN_SESSIONS: usize = 16;
 const MAX_OWN_COMMANDS: usize = 48;
 /// Queue slots reserved for operators, so that users' own commands cannot crowd out an operator's revocation.
@@ -69,7 +70,7 @@ pub fn trial<R: Rows>(
     }
     let holder = holder_of(meta, waiting, &command.action)?;
     let earlier: Vec<_> = waiting.iter().filter(|other| holder.is_some() && other.holder == holder).collect();
-    if holder == Some(command.actor) && exceeds_own_limit(waiting.len(), &earlier, command) {
+    if exceeds_limits(waiting, holder, command) {
         return Ok(Trial::Refused(Refusal::TooMany));
     }
     let head = meta.get(Table::Head, keys::SINGLE)?.map(|row| expect_intact(Head::decode(&row), Table::Head));
@@ -135,13 +136,28 @@ fn holder_of<R: Rows>(meta: &R, waiting: &[Deferred], action: &MetaAction) -> Re
     Ok(credential(meta, id)?.or_else(|| begun_here().map(|(_, session)| session)).map(|found| found.person))
 }
 
-/// Whether the limits forbid deferring another command of a user about their own credentials.
-fn exceeds_own_limit(waiting: usize, of_person: &[&Deferred], command: &MetaCommand) -> bool {
+/// Whether the limits forbid deferring another command. From feature level 4, sign-outs are counted separately, so
+/// that they and the other commands cannot crowd each other out.
+fn exceeds_limits(waiting: &[Deferred], holder: Option<PersonId>, command: &MetaCommand) -> bool {
+    let is_sign_out = |actor: PersonId, holder: Option<PersonId>, action: &MetaAction| {
+        command.level >= UNLIMITED_REVOCATIONS
+            && holder == Some(actor)
+            && matches!(action, MetaAction::Account(AccountAction::EndCredential(_)))
+    };
+    let others: Vec<_> =
+        waiting.iter().filter(|other| !is_sign_out(other.actor, other.holder, &other.action)).collect();
+    if is_sign_out(command.actor, holder, &command.action) {
+        return (waiting.len() - others.len()) as u64 >= MAX_DEFERRED_SIGN_OUTS;
+    }
+    if holder != Some(command.actor) {
+        return others.len() as u64 >= MAX_DEFERRED;
+    }
     let creates_session =
         |action: &MetaAction| matches!(action, MetaAction::Account(AccountAction::MakeCredential { .. }));
-    let sessions = of_person.iter().filter(|other| creates_session(&other.action)).count();
-    waiting as u64 + RESERVED_FOR_OPERATORS >= MAX_DEFERRED
-        || of_person.len() >= MAX_OWN_COMMANDS
+    let own = || others.iter().filter(|other| other.holder == holder);
+    let sessions = own().filter(|other| creates_session(&other.action)).count();
+    others.len() as u64 + RESERVED_FOR_OPERATORS >= MAX_DEFERRED
+        || own().count() >= MAX_OWN_COMMANDS
         || (creates_session(&command.action) && sessions >= MAX_OWN_SESSIONS)
 }
 
