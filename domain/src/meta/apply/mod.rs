@@ -12,7 +12,7 @@ use super::command::social::SocialAction;
 use super::command::{MetaAction, MetaCommand};
 use super::compliance::{policy, throttle};
 use super::context::Cx;
-use super::identity::{enrolment, revocation};
+use super::identity::{enrolment, revocation, roles};
 use super::outcome::MetaOutcome;
 use super::rows::encoding::{ClusterRow, encode_cluster};
 use super::rows::{bots, clock};
@@ -24,10 +24,12 @@ use crate::base::refusal::Refusal;
 use crate::crypto::envelope::Envelope;
 use crate::dedup::{DedupRow, Fingerprint};
 use crate::level::{
-    ACCOUNTS_NAME_HOLDERS, FIRST, GOVERNED_CONTENT, LOAD_TESTS, OFFICES, SCHEDULE_TOKENS, TWO_PERSON_RULE,
+    ACCOUNTS_NAME_HOLDERS, FIRST, GOVERNED_CONTENT, LOAD_TESTS, OFFICES, REQUESTS_RECORD_CLAIMS, SCHEDULE_TOKENS,
+    TWO_PERSON_RULE,
 };
 use crate::proposal::outcome::Outcome;
 use crate::quota::{self, Quota};
+use crate::rules::rule_id::RuleId;
 use crate::stage::Stage;
 use crate::store::dyn_rows::ReadFailed;
 use crate::store::keys;
@@ -156,6 +158,13 @@ pub(super) fn effect(
         && let Some(token) = revocation::revoked_token(command.request, &command.action)
     {
         stage.put(Table::EverRevoked, token.as_bytes(), Some(vec![1]));
+    }
+    if result.is_ok()
+        && command.level >= REQUESTS_RECORD_CLAIMS
+        && command.rule == RuleId::OperatorsOperate.number()
+        && matches!(command.action, MetaAction::Account(_) | MetaAction::Policy(_) | MetaAction::RevokePerson { .. })
+    {
+        roles::record_requester(&mut Cx::new(stage, view, command, time_us))?;
     }
     let changes_view = match &command.action {
         MetaAction::EnrollPerson { .. } | MetaAction::Policy(_) | MetaAction::Throttle(_) => false,

@@ -112,6 +112,32 @@ fn named(name: &str) -> Attributes {
     Attributes::default().with(Attribute::Name, name)
 }
 
+#[test]
+fn request_records_an_operator_claim_that_the_sign_in_could_not() {
+    let request = AccountAction::RequestApproval(ApprovalAction::SetOfficer { person: ANN, officer: true });
+    let mut world = two_operators();
+    world.ok(CID, OPERATE, request.clone());
+    assert_eq!(world.refused(OLGA, OPERATE, AccountAction::Approve(2)), Refusal::AskerGone, "as in release 0.3");
+    world.level = 4;
+    world.ok(CID, OPERATE, AccountAction::Reject(2));
+    assert_eq!(world.account(CID).attributes.number(Attribute::Claimed), None, "only a new request records it");
+    world.ok(CID, OPERATE, request);
+    world.ok(OLGA, OPERATE, AccountAction::Approve(3));
+    assert!(world.account(ANN).attributes.has(Attribute::Officer));
+}
+
+// Promise two-person-rule.
+#[test]
+fn request_does_not_restore_a_revoked_operator_claim() {
+    let mut world = two_operators();
+    world.level = 4;
+    let demote = ApprovalAction::SetOperator { person: BEN, operator: false };
+    world.ok(OLGA, OPERATE, AccountAction::RequestApproval(demote));
+    world.ok(CID, OPERATE, AccountAction::Approve(2));
+    world.ok(BEN, OPERATE, AccountAction::RequestApproval(ApprovalAction::SetOfficer { person: ANN, officer: true }));
+    assert_eq!(world.refused(OLGA, OPERATE, AccountAction::Approve(3)), Refusal::AskerGone);
+}
+
 // Promise two-person-rule.
 #[test]
 fn request_lapses_when_requester_loses_role() {

@@ -30,6 +30,24 @@ pub(super) fn record_operator_claim(cx: &mut Cx<'_, '_>, person: PersonId) -> Re
     approvals::list_claimed(cx, person)
 }
 
+/// Records the operator claim of a user whose command has just created an approval request, if none was ever recorded.
+/// Routers record claims at sign-in, which fails below feature level 2. The request could then never be approved.
+pub(in crate::meta) fn record_requester(cx: &mut Cx<'_, '_>) -> Result<(), ReadFailed> {
+    let actor = cx.actor;
+    let row = cx.stage.get(Table::Act, &board(cx.stage)?.last_request.to_be_bytes())?;
+    let last = row.map(|row| expect_intact(ApprovalRequest::decode(&row), Table::Act));
+    if last.is_none_or(|last| (last.requested_by, last.requested_us) != (actor, cx.time_us)) {
+        return Ok(());
+    }
+    let attributes = account(cx.stage, actor)?.attributes;
+    let is_recorded = attributes.has(Attribute::Operator) || attributes.number(Attribute::Claimed).is_some();
+    // A bot's request depends on its owner's role, which the bot's token does not prove.
+    if is_recorded || !users::is_known(cx.stage, actor)? || principal(cx.stage, actor)? != actor {
+        return Ok(());
+    }
+    record_operator_claim(cx, actor)
+}
+
 /// Grants or revokes a role, which commands cannot set as an attribute. Tokens and sessions are updated immediately.
 fn set_role(cx: &mut Cx<'_, '_>, person: PersonId, role: Attribute, holds: bool) -> Result<(), ReadFailed> {
     let before = account(cx.stage, person)?;

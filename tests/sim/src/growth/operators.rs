@@ -55,10 +55,9 @@ pub(super) async fn grow(shared: Shared) -> turmoil::Result {
         sleep(PAUSE).await;
     }
     if story.has_offices {
-        // A request that needs approval lapses if its operator signed in before the feature level rose.
-        let mut registrar = Operator::new("registrar", &shared);
-        registrar.set_office(OUTSIDE).await?;
-        registrar.set_office(OFFICE).await?;
+        // After an upgrade, this operator has signed in before the feature level rose.
+        operator.set_office(OUTSIDE).await?;
+        operator.set_office(OFFICE).await?;
         let has_home = story.scenario == Scenario::Failover || operator.roamer.rng.random();
         operator.grow_by(1, (if has_home { OFFICE } else { "" }, &CONFINED)).await?;
         operator.grow_by(1, (OFFICE, &[])).await?;
