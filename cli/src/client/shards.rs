@@ -4,8 +4,10 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use clap::{Args, Subcommand};
-use hansard_client::v1::{FormingShard, GetClusterStatusResponse};
+use hansard_client::v1::{FormingShard, GetClusterStatusResponse, NodeState};
 use hansard_client::{Client, ClientError};
+use hansard_domain::Refusal;
+use hansard_domain::limits::REPLICAS;
 use serde_json::{Map, Value};
 
 use crate::output::render;
@@ -58,8 +60,13 @@ pub(super) async fn run(client: &Client, command: ShardsCommand) -> anyhow::Resu
 }
 
 async fn add(client: &Client, args: &AddArgs) -> anyhow::Result<(String, Map<String, Value>)> {
-    let before = client.cluster_status().await?.shards.len();
-    client.add_shards(args.count, args.office.as_deref().unwrap_or_default(), &args.confined).await?;
+    let before = client.cluster_status().await?;
+    let added = client.add_shards(args.count, args.office.as_deref().unwrap_or_default(), &args.confined).await;
+    added.map_err(|error| match error.reason() == Some(Refusal::TooFewNodesAtSites.reason()) {
+        true => anyhow::Error::new(error).context(node_shortage(&before, &args.confined)),
+        false => error.into(),
+    })?;
+    let before = before.shards.len();
     let mut shown = Vec::new();
     let (opened, forming) = loop {
         // Do not fail: the operator would repeat the command, and add the shards twice.
@@ -95,6 +102,23 @@ async fn add(client: &Client, args: &AddArgs) -> anyhow::Result<(String, Map<Str
     Ok((text, [("shards".to_owned(), opened.into()), ("forming".to_owned(), forming.into())].into_iter().collect()))
 }
 
+/// Compares the active nodes at the sites of a confined shard with the number that it needs.
+fn node_shortage(status: &GetClusterStatusResponse, confined: &[String]) -> String {
+    let mut sites: BTreeMap<&str, usize> = confined.iter().map(|site| (site.as_str(), 0)).collect();
+    for node in status.nodes.iter().filter(|node| node.state() == NodeState::Active) {
+        *sites.entry(&node.site).or_default() += 1;
+    }
+    let needed = REPLICAS.min(sites.values().sum());
+    let list = |is_named: bool| {
+        let sites = sites.iter().filter(|(site, _)| confined.iter().any(|named| named == *site) == is_named);
+        sites.map(|(site, count)| format!("{site} has {count}")).collect::<Vec<_>>().join(", ")
+    };
+    let others = Some(list(false)).filter(|others| !others.is_empty());
+    let others = others.map(|others| format!(" (at other sites, {others})")).unwrap_or_default();
+    let text = format!("the shards need 1 active node at each site and {needed} in total, but {}{others}", list(true));
+    render::printable(&text)
+}
+
 impl AddArgs {
     /// Whether a shard is of the requested kind. Another request's shards may wait for a site that is down.
     fn matches(&self, home: &str, confined: &[String]) -> bool {
@@ -123,7 +147,22 @@ fn forming_lines<'a>(shards: impl IntoIterator<Item = &'a FormingShard>) -> Vec<
 
 #[cfg(test)]
 mod tests {
+    use hansard_client::v1::Node;
+
     use super::*;
+
+    #[test]
+    fn node_shortage_counts_the_active_nodes_of_each_site() {
+        let node = |site: &str, state: NodeState| Node { site: site.into(), state: state.into(), ..Node::default() };
+        let mut nodes = Vec::from(["bonn", "boston", "boston", "paris"].map(|site| node(site, NodeState::Active)));
+        nodes.push(node("bonn", NodeState::Standby));
+        let status = GetClusterStatusResponse { nodes, ..GetClusterStatusResponse::default() };
+        assert_eq!(
+            node_shortage(&status, &["pariss".into(), "bonn".into()]),
+            "the shards need 1 active node at each site and 3 in total, but bonn has 1, pariss has 0 (at other sites, \
+             boston has 2, paris has 1)"
+        );
+    }
 
     #[test]
     fn status_groups_forming_shards_and_shows_advice() {
