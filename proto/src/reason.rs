@@ -78,6 +78,8 @@ pub const LEASE_OVER: &str = "LEASE_OVER";
 pub const META_UNHEARD: &str = "META_UNHEARD";
 /// The room's shard does not have its voters yet after a forced failover. The request had no effect.
 pub const RESCUE_UNDER_WAY: &str = "RESCUE_UNDER_WAY";
+/// The new room belongs in a confined shard that is not open yet. The request had no effect.
+pub const SHARDS_FORMING: &str = "SHARDS_FORMING";
 /// The room's office is isolated and in strict mode. The request had no effect; retry with the same request id.
 pub const NO_OFF_SITE_COPY: &str = "NO_OFF_SITE_COPY";
 /// No room can be created with this id, because its shard had a forced failover. The request had no effect, and routers

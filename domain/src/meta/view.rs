@@ -155,6 +155,14 @@ impl MetaView {
         !place.is_confined() || self.site_of(node).is_some_and(|site| place.allows_site(site))
     }
 
+    /// Whether a new room of `site` may have this slot. Once a shard is confined to the site, even a forming one, only
+    /// the slots of such shards are allowed. `None` stands for any of the initial slots.
+    pub fn allows_new_room(&self, site: &str, slot: Option<u16>) -> bool {
+        let confines = |place: &ShardPlace| place.is_confined() && place.allows_site(site);
+        let chosen = slot.and_then(|slot| self.shards.get(usize::from(*self.slots.get(usize::from(slot))?)));
+        chosen.is_some_and(confines) || !self.shards.iter().chain(self.forming.values()).any(confines)
+    }
+
     /// Returns the placements of `meta` and of all open shards, in this order.
     pub fn places(&self) -> impl Iterator<Item = &ShardPlace> {
         self.meta.iter().chain(&self.shards)

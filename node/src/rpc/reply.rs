@@ -18,6 +18,9 @@ const PARTITION_RETRY: Duration = Duration::from_secs(2);
 /// replicas already exist.
 const FAILOVER_RETRY: Duration = Duration::from_millis(500);
 
+/// The retry delay while a confined shard forms, which takes seconds if its nodes are up.
+const FORMING_RETRY: Duration = Duration::from_secs(1);
+
 /// Returns the status for a request that had no effect here and should be retried at the leader.
 pub(super) fn not_leader(leader: Option<u64>) -> Status {
     redirect("this node does not lead the shard; nothing was done", leader)
@@ -27,6 +30,13 @@ fn redirect(message: &str, leader: Option<u64>) -> Status {
     let leader = leader.map(|node| node.to_string()).unwrap_or_default();
     let status = status::with_metadata(Code::Unavailable, reason::NOT_LEADER, message, [("leader", leader)]);
     status::add_retry(status, status::DEFAULT_RETRY)
+}
+
+/// Returns the status for a new room that has to wait for a confined shard of its site.
+pub(super) fn shards_forming(site: &str) -> Status {
+    let text =
+        format!("new rooms of {site} must be in a confined shard, and none is open yet; nothing was done, try again");
+    status::retryable(Code::ResourceExhausted, reason::SHARDS_FORMING, text, FORMING_RETRY)
 }
 
 /// Returns the status for a request that had no effect because the router's placement is stale.

@@ -54,8 +54,7 @@ pub(super) async fn submit_claim(
     if !Content::decode(&claim.content).is_ok_and(|content| content.name.is_some()) {
         return shard.submit(claim).await;
     }
-    let digest = RequestId::from_parts(&[claim.request.as_bytes(), &claim.content]);
-    let digested = ProposeRequest { content: Content::text(digest.to_string()).encode(), ..claim.clone() };
+    let digested = digested(&claim);
     // The router may know of an added shard before this node knows of the feature level.
     let is_in_added_shard = matches!(claim.action, Action::ClaimSlot { slot } if usize::from(slot) >= SLOTS);
     let uses_digest = (is_in_added_shard || node.member.has_level(ADDED_SHARDS)) && !bug::is(Bug::ClaimKeepsRoomName);
@@ -67,4 +66,17 @@ pub(super) async fn submit_claim(
         }
         outcome => Ok(outcome),
     }
+}
+
+/// Returns the outcome of an earlier attempt of a claim, without submitting it.
+pub(super) async fn find_claim(shard: &ShardHandle, claim: &ProposeRequest) -> Result<Option<Outcome>, ProposeError> {
+    match shard.find_outcome(&digested(claim), false).await? {
+        None => shard.find_outcome(claim, false).await,
+        found => Ok(found),
+    }
+}
+
+fn digested(claim: &ProposeRequest) -> ProposeRequest {
+    let digest = RequestId::from_parts(&[claim.request.as_bytes(), &claim.content]);
+    ProposeRequest { content: Content::text(digest.to_string()).encode(), ..claim.clone() }
 }

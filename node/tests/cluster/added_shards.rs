@@ -1,16 +1,18 @@
-//! Tests that added shards form and open although a voter is lost meanwhile.
+//! Tests that added shards form and open although a voter is lost meanwhile, and that new rooms wait for confined ones.
 
 use std::{collections::BTreeSet, sync::Arc, time::Duration};
 
 use hansard_domain::{Action, Content, PersonId, RequestId, RoomId, Visibility, limits::SLOTS};
 use hansard_proto::cluster::v1::{
-    AddShards, ReplicasRequest, Status, operate::Command, peer_service_client::PeerServiceClient,
+    AddShards, Claim, ReplicasRequest, Status, node_call::Call, node_reply::Outcome, operate::Command,
+    peer_service_client::PeerServiceClient,
 };
+use hansard_proto::status::{has_reason, retry_after};
 use hansard_runtime::net::{Role, TcpTransport, channel};
 
 use crate::{
     harness::{Cluster, eventually},
-    router::{Router, random_bytes},
+    router::{Router, principal, random_bytes},
 };
 
 const ALICE: PersonId = PersonId::from_bytes([1; 16]);
@@ -77,5 +79,40 @@ async fn added_shards_open_although_a_voter_is_lost_while_they_form() {
     for room in rooms {
         assert_eq!(router.send_message(ALICE, room, "after the restart").await, 2);
     }
+    cluster.shutdown().await;
+}
+
+// Promise confined-stays-inside.
+#[tokio::test(flavor = "multi_thread", worker_threads = 4)]
+async fn new_room_waits_for_the_confined_shard_of_its_site() {
+    let mut cluster = Cluster::start(3).await;
+    let router = Router::new(&cluster);
+    let (home, _) = Router::shard_in(&router.placement().await, ALICE.slot());
+    // Returns the claimed slot plus one, or `None` if the claim has to wait.
+    let claim = async |request: u8, site: &str, slot: Option<u32>| {
+        let content = Content { name: Some("a room".to_owned()), ..Content::default() }.encode();
+        let (request_id, site) = (vec![request; 16].into(), site.to_owned());
+        let call = Call::Claim(Claim { request_id, method: 1, content, knows_slots: true, slot, site });
+        match router.call(home, principal(ALICE), call).await {
+            Ok(Outcome::Proposed(claimed)) => Some(claimed.seq),
+            Err(error) if has_reason(&error, "SHARDS_FORMING") && retry_after(&error).is_some() => None,
+            other => panic!("unexpected response: {other:?}"),
+        }
+    };
+    assert_eq!(claim(1, "boston", Some(7)).await, Some(8));
+    // The shard needs all three nodes to open.
+    cluster.kill(2).await;
+    let confined = ["boston", "denver", "bangalore"].map(str::to_owned).into();
+    router.operate(Command::AddShards(AddShards { count: 1, confined, ..AddShards::default() })).await.unwrap();
+    eventually("both nodes know the shard", || (0..2).all(|at| !status(&cluster, at).forming.is_empty())).await;
+    assert_eq!(claim(2, "boston", None).await, None);
+    assert_eq!(claim(1, "boston", None).await, Some(8), "a retry keeps its slot");
+    assert_eq!(claim(3, "*", None).await, Some(0), "a company-wide room does not wait");
+
+    cluster.restart(2).await;
+    eventually("the shard is open", || status(&cluster, 0).forming.is_empty()).await;
+    cluster.wait_applied().await;
+    assert_eq!(claim(2, "boston", None).await, None, "this router does not know the shard yet");
+    assert_eq!(claim(2, "boston", Some(SLOTS as u32)).await, Some(SLOTS as u64 + 1));
     cluster.shutdown().await;
 }

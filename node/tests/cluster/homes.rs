@@ -152,7 +152,7 @@ async fn check_home_placement(router: &Router) {
     assert_eq!((&placement.shards[0].shard, placement.shards[0].home.as_str()), (&bytes(shard), "boston"));
     let claim = |knows_slots, slot| {
         let (request_id, content) = (vec![5; 16].into(), Content::text("public").encode());
-        Call::Claim(wire::Claim { request_id, method: 1, content, knows_slots, slot })
+        Call::Claim(wire::Claim { request_id, method: 1, content, knows_slots, slot, site: "boston".into() })
     };
     for slot in [Some(7), Some(4_000), None] {
         let response = router.call(shard, principal(cid), claim(true, slot)).await;

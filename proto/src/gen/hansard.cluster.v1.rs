@@ -4217,6 +4217,9 @@ pub struct Claim {
     /// The slot for a new room. For a retried request, the first attempt decides.
     #[prost(uint32, optional, tag = "5")]
     pub slot: ::core::option::Option<u32>,
+    /// The site for which the router chose the slot. Empty for a DM, and from releases up to 0.3.
+    #[prost(string, tag = "6")]
+    pub site: ::prost::alloc::string::String,
 }
 impl ::prost::Name for Claim {
     const NAME: &'static str = "Claim";

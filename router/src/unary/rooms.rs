@@ -55,7 +55,7 @@ pub(super) async fn claim_and_create(
 ) -> Result<RoomId, Fault> {
     let derive = |cluster| RoomId::derive_room(cluster, cx.who.person, request);
     let wanted = wanted_slot(cx, home, derive(ClusterId::default()))?;
-    let slot = claim(cx, request, Kind::RoomCreated.number().into(), claimed, wanted).await?;
+    let slot = claim(cx, request, Kind::RoomCreated.number().into(), claimed, site_of(cx, home), wanted).await?;
     let drawn = || wanted_slot(cx, home, RoomId::from_bytes(cx.edge.entropy().id()));
     let slot = if bug::is(Bug::RetryDrawsSlot) { drawn()? } else { slot };
     let slot = if bug::is(Bug::RetryDrawsNewShard) { wanted } else { slot };
@@ -79,7 +79,7 @@ impl Serve for v1::OpenDirectRoomRequest {
             ));
         }
         exists(cx, peer).await?;
-        claim(cx, request, CLAIM_DIRECT, Content::text(peer.to_string()), None).await?;
+        claim(cx, request, CLAIM_DIRECT, Content::text(peer.to_string()), "", None).await?;
         let creation = |room| {
             let action = Action::CreateRoom { room, visibility: Visibility::Direct, peer: Some(peer) };
             Proposal { request, room, action, content: Bytes::new() }
@@ -137,25 +137,29 @@ impl Serve for v1::SetRoomNotifyRequest {
 /// Picks the slot for a new room, based on a random id. Returns `None` if the id's own slot will do.
 fn wanted_slot(cx: &Cx<'_>, home: &str, random: RoomId) -> Result<Option<u16>, Fault> {
     let births = cx.edge.directory().home_slots();
-    let site = match home {
-        "" => cx.edge.upstream.site(),
-        home if home == SiteName::COMPANY || births.has_office(home) => home,
-        _ => return Err(Fault::Router(status::from_refusal(Refusal::OfficeUnknown))),
-    };
-    Ok(births.slot(site, random.as_bytes()))
+    if !matches!(home, "" | SiteName::COMPANY) && !births.has_office(home) {
+        return Err(Fault::Router(status::from_refusal(Refusal::OfficeUnknown)));
+    }
+    Ok(births.slot(site_of(cx, home), random.as_bytes()))
+}
+
+/// Returns the site that a new room belongs to: the requested one, or else this router's.
+fn site_of<'a>(cx: &'a Cx<'_>, home: &'a str) -> &'a str {
+    if home.is_empty() { cx.edge.upstream.site() } else { home }
 }
 
 /// Claims the request id in the caller's own scope, which binds it to this request on every router. Returns the slot
-/// that the request's first attempt chose, if any.
+/// that the request's first attempt chose, if any. The node checks `slot` against the confined shards of `site`.
 async fn claim(
     cx: &Cx<'_>,
     request: RequestId,
     method: u32,
     content: Content,
+    site: &str,
     slot: Option<u16>,
 ) -> Result<Option<u16>, Fault> {
     let (request_id, content, slot) = (bytes(request), content.encode(), slot.map(u32::from));
-    let call = Call::Claim(Claim { request_id, method, content, knows_slots: true, slot });
+    let call = Call::Claim(Claim { request_id, method, content, knows_slots: true, slot, site: site.to_owned() });
     match cx.call_node(Target::Home(cx.who.person), call).await? {
         Outcome::Proposed(claimed) => Ok(claimed.seq.checked_sub(1).and_then(|slot| u16::try_from(slot).ok())),
         _ => Err(unexpected_response()),

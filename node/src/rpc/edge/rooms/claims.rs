@@ -29,13 +29,21 @@ pub(crate) async fn claim(
 ) -> Result<Outcome, Status> {
     let request = id_of_bytes("request_id", &params.request_id)?;
     let has_slots = node.member.has_level(OFFICES);
-    let action = match params.slot.filter(|_| has_slots) {
-        Some(slot) => Action::ClaimSlot { slot: u16::try_from(slot).map_err(|_| invalid("invalid slot"))? },
+    let slot = params.slot.filter(|_| has_slots).map(u16::try_from).transpose().map_err(|_| invalid("invalid slot"))?;
+    let action = match slot {
+        Some(slot) => Action::ClaimSlot { slot },
         None => Action::Claim { method: u16::try_from(params.method).map_err(|_| invalid("invalid method number"))? },
     };
     let Principal { person: actor, operator, .. } = principal;
     let proposal = ProposeRequest { request, actor, operator, action, content: params.content.clone() };
-    let result = residency::submit_claim(node, shard, proposal).await;
+    // Routers do not know forming shards, and may not know yet that one has opened.
+    let result = if node.member.view().is_none_or(|view| view.allows_new_room(&params.site, slot)) {
+        residency::submit_claim(node, shard, proposal).await
+    } else {
+        // An attempt from before the shard was added has already decided where the room is.
+        let first = residency::find_claim(shard, &proposal).await;
+        first.transpose().ok_or_else(|| reply::shards_forming(&params.site))?
+    };
     if !params.knows_slots && matches!(result, Ok(Answer::Committed { seq: 1.., .. })) {
         // A router that does not support slots would derive a second room id from the same request.
         return Err(status::unknown_outcome(
