@@ -1,108 +1,46 @@
 //! Tests of a forced failover: two operators approve it, and the cluster hands the office's shards over to successors.
 
+use super::fixture::{Fixture, node_at, site};
 use super::golden::{golden, rows_of};
-use crate::base::ids::{ClusterId, PersonId, RequestId, ShardId};
+use crate::base::ids::{ClusterId, PersonId, ShardId};
 use crate::base::refusal::Refusal;
-use crate::crypto::envelope::Salt;
 use crate::meta::cluster::failover::{FailoverAction, OFFICE_REACHABLE, Successor};
-use crate::meta::compliance::approvals::{ApprovalAction, open_approval_requests};
-use crate::meta::identity::AccountAction;
-use crate::meta::{
-    Form, Meta, MetaAction, MetaBatch, MetaCommand, MetaOutcome, MetaView, NodeInfo, NodeState, OfficePlan, SiteName,
-};
+use crate::meta::compliance::approvals::ApprovalAction;
+use crate::meta::{Form, MetaAction, NodeInfo, NodeState, OfficePlan};
 use crate::placement::{Step, next_step};
 use crate::rules::rule_id::RuleId;
-use crate::store::rows::MemRows;
 use crate::testkit::BOB;
 
 const HOME: ShardId = ShardId::from_bytes([1; 16]);
 const SPREAD: ShardId = ShardId::from_bytes([2; 16]);
 
-struct Fixture {
-    meta: Meta,
-    rows: MemRows,
-    rule: u16,
-    /// The name and encoding of each command so far, for the golden file.
-    lines: Vec<(String, Vec<u8>)>,
-}
-
-fn site(name: &str) -> SiteName {
-    SiteName::new(name).expect("a name")
-}
-
 fn node(id: u64) -> NodeInfo {
-    let site = if matches!(id, 1 | 2 | 9) { "bangalore" } else { "boston" };
-    NodeInfo { id, name: format!("node{id}"), site: site.into(), address: format!("h{id}:1") }
+    node_at(id, if matches!(id, 1 | 2 | 9) { "bangalore" } else { "boston" })
+}
+
+/// Two nodes in Bangalore and three in Boston. One shard has its majority in Bangalore, which becomes its home office
+/// with each of these leases in turn.
+fn with_leases(leases: &[u64]) -> Fixture {
+    let mut company = Fixture::bootstrap((1..=5).map(node), &[[1, 2, 3], [1, 3, 4]], RuleId::OperatorsOperate);
+    for &lease_s in leases {
+        let plan = OfficePlan {
+            site: site("bangalore"),
+            shards: 1,
+            form: Form::Near,
+            lease_s,
+            sign_in_s: 0,
+            offsite_ack: true,
+            strict: None,
+            copies: false,
+        };
+        assert_eq!(company.approve(ApprovalAction::SetOffice(plan)), Ok(()));
+    }
+    company
 }
 
 impl Fixture {
-    /// Two nodes in Bangalore and three in Boston. One shard has its majority in Bangalore, but no home office yet.
-    fn new() -> Self {
-        let rows = MemRows::default();
-        let Ok(meta) = Meta::load(&rows);
-        let mut company = Self { meta, rows, rule: RuleId::OperatorsOperate.number(), lines: Vec::new() };
-        let (cluster, nodes) = (ClusterId::from_bytes([8; 16]), (1..=5).map(node).collect());
-        let shards = vec![(HOME, vec![1, 2, 3]), (SPREAD, vec![1, 3, 4])];
-        let bootstrap = MetaAction::Bootstrap { cluster, nodes, meta: vec![1, 3, 4], shards, for_load_tests: false };
-        assert_eq!(company.run(PersonId::SYSTEM, bootstrap), Ok(()));
-        company
-    }
-
-    fn with_leases(leases: &[u64]) -> Self {
-        let (mut company, site) = (Self::new(), site("bangalore"));
-        for &lease_s in leases {
-            let plan = OfficePlan {
-                site,
-                shards: 1,
-                form: Form::Near,
-                lease_s,
-                sign_in_s: 0,
-                offsite_ack: true,
-                strict: None,
-                copies: false,
-            };
-            assert_eq!(company.act(ApprovalAction::SetOffice(plan)), Ok(()));
-        }
-        company
-    }
-
-    fn view(&self) -> &MetaView {
-        self.meta.view()
-    }
-
-    fn run(&mut self, actor: PersonId, action: MetaAction) -> Result<(), Refusal> {
-        let (n, name, rule) = (self.lines.len() as u8 + 1, format!("{:?}", action.kind()), self.rule);
-        let (request, salt) = (RequestId::from_bytes([n; 16]), Salt([n; 32]));
-        let commands = vec![MetaCommand { request, actor, stamp_us: n.into(), level: 3, rule, salt, action }];
-        let batch = MetaBatch { commands };
-        assert_eq!(MetaBatch::decode(&batch.encode()).as_ref(), Ok(&batch));
-        self.lines.push((name, batch.encode().to_vec()));
-        let Ok(applied) = self.meta.apply(&self.rows, &[&batch]);
-        self.rows.commit(&applied.changes);
-        let Ok(again) = Meta::load(&self.rows);
-        assert_eq!(again.view(), self.view(), "reloading gives the same view");
-        if let MetaOutcome::Refused(refusal) = applied.outcomes[0] { Err(refusal) } else { Ok(()) }
-    }
-
-    /// Creates an approval request as the system actor, which needs no account. Returns the action that approves it.
-    fn request_approval(&mut self, change: ApprovalAction) -> Result<MetaAction, Refusal> {
-        self.run(PersonId::SYSTEM, MetaAction::Account(AccountAction::RequestApproval(change)))?;
-        let Ok(open) = open_approval_requests(&self.rows);
-        let (number, request) = open.last().expect("the request is pending");
-        assert!(
-            !matches!(change, ApprovalAction::Failover { .. }) || request.auto_approve_us == 0,
-            "a failover always needs approval"
-        );
-        Ok(MetaAction::Account(AccountAction::Approve(*number)))
-    }
-
-    fn act(&mut self, change: ApprovalAction) -> Result<(), Refusal> {
-        let approval = self.request_approval(change)?;
-        self.run(BOB, approval)
-    }
-
     fn fail_over(&mut self, office: &str, gone: bool) -> Result<(), Refusal> {
-        self.act(ApprovalAction::Failover { site: site(office), destroyed: gone })
+        self.approve(ApprovalAction::Failover { site: site(office), destroyed: gone })
     }
 
     fn begin(&mut self) -> Result<(), Refusal> {
@@ -119,7 +57,7 @@ impl Fixture {
 // Promise failover-loses-little.
 #[test]
 fn failover_is_refused_if_it_could_fork_or_lose_history() {
-    let mut company = Fixture::new();
+    let mut company = with_leases(&[]);
     assert_eq!(company.fail_over("bangalor", true), Err(Refusal::NothingToRescue));
     assert_eq!(company.fail_over("boston", true), Err(Refusal::TooLittleOutside), "meta's majority is there");
     assert_eq!(
@@ -137,7 +75,7 @@ fn failover_is_refused_if_it_could_fork_or_lose_history() {
 // Promise failover-loses-little.
 #[test]
 fn failover_waits_for_longest_lease_unless_office_is_declared_gone() {
-    let mut company = Fixture::with_leases(&[3_600, 8]);
+    let mut company = with_leases(&[3_600, 8]);
     assert_eq!(company.fail_over("bangalore", false), Ok(()));
     let failover = company.view().failovers["bangalore"].clone();
     assert_eq!((failover.wait_ms, failover.nodes, failover.shards), (3_960_000, vec![1, 2], vec![HOME]));
@@ -153,7 +91,7 @@ fn failover_waits_for_longest_lease_unless_office_is_declared_gone() {
 // Promise rolling-upgrades.
 #[test]
 fn shard_is_handed_over_once_and_matches_golden_file() {
-    let mut company = Fixture::with_leases(&[8]);
+    let mut company = with_leases(&[8]);
     company.lines.iter_mut().for_each(|(name, _)| name.clear());
     assert_eq!((company.fail_over("bangalore", false), company.begin()), (Ok(()), Ok(())));
     assert!(company.view().awaits_successor(HOME) && !company.view().awaits_failover(SPREAD));
@@ -190,7 +128,7 @@ fn shard_is_handed_over_once_and_matches_golden_file() {
 #[test]
 fn failed_over_shard_waits_for_all_available_voters() {
     for is_small in [false, true] {
-        let mut company = Fixture::with_leases(&[8]);
+        let mut company = with_leases(&[8]);
         assert_eq!((company.fail_over("bangalore", true), company.begin()), (Ok(()), Ok(())));
         assert_eq!(company.hand_over(PersonId::SYSTEM, 3), Ok(()));
         assert_eq!((company.view().failovers_in_ids(HOME), company.view().failovers_in_ids(SPREAD)), (1, 0));

@@ -1,31 +1,22 @@
 //! Tests of configuring an office with two-person approval, and the golden files of offices, home offices, observers
 //! and slot claims: see `golden`.
 
+use super::fixture::{Fixture, node_at};
 use super::golden::{golden, rows_of};
-use crate::base::ids::{ClusterId, PersonId, RequestId, RoomId, ShardId};
+use crate::base::ids::{ClusterId, PersonId, RoomId, ShardId};
 use crate::base::refusal::Refusal;
-use crate::crypto::envelope::Salt;
-use crate::meta::compliance::approvals::{ApprovalAction, open_approval_requests};
-use crate::meta::identity::AccountAction;
-use crate::meta::{Form, Meta, MetaAction, MetaBatch, MetaCommand, MetaOutcome, NodeInfo, OfficePlan, SiteName};
+use crate::meta::compliance::approvals::ApprovalAction;
+use crate::meta::{Form, MetaAction, NodeInfo, OfficePlan, SiteName};
 use crate::placement::HomeSlots;
 use crate::proposal::batch::Batch;
 use crate::proposal::command::{Action, Command};
-use crate::store::rows::MemRows;
+use crate::rules::rule_id::RuleId;
 use crate::testkit::{ANN, BOB, World, command, named};
 
 const DAY_US: i64 = 86_400_000_000;
 
-struct Fixture {
-    meta: Meta,
-    rows: MemRows,
-    /// The name and encoding of each command so far, for the golden file.
-    lines: Vec<(String, Vec<u8>)>,
-}
-
 fn node(id: u64) -> NodeInfo {
-    let site = if id <= 2 { "bangalore" } else { "boston" };
-    NodeInfo { id, name: format!("node{id}"), site: site.into(), address: format!("h{id}:1") }
+    node_at(id, if id <= 2 { "bangalore" } else { "boston" })
 }
 
 fn plan(site: &str, shards: u16, lease_s: u64) -> OfficePlan {
@@ -33,54 +24,24 @@ fn plan(site: &str, shards: u16, lease_s: u64) -> OfficePlan {
     OfficePlan { site, shards, form: Form::Near, lease_s, sign_in_s: 4, offsite_ack: true, strict: None, copies: true }
 }
 
+/// Four shards, two nodes in Bangalore and three in Boston.
+fn four_shards() -> Fixture {
+    Fixture::bootstrap((1..=5).map(node), &[[1, 3, 4]; 4], RuleId::ClusterKeepsItself)
+}
+
 impl Fixture {
-    /// Four shards, two nodes in Bangalore and three in Boston.
-    fn new() -> Self {
-        let rows = MemRows::default();
-        let Ok(meta) = Meta::load(&rows);
-        let mut company = Self { meta, rows, lines: Vec::new() };
-        let (cluster, nodes) = (ClusterId::from_bytes([8; 16]), (1..=5).map(node).collect());
-        let shards = (1..=4).map(|n| (ShardId::from_bytes([n; 16]), vec![1, 3, 4])).collect();
-        let bootstrap = MetaAction::Bootstrap { cluster, nodes, meta: vec![1, 3, 4], shards, for_load_tests: false };
-        assert_eq!(company.run(PersonId::SYSTEM, bootstrap), Ok(()));
-        company
-    }
-
-    fn run(&mut self, actor: PersonId, action: MetaAction) -> Result<(), Refusal> {
-        let (n, name) = (self.lines.len() as u8 + 1, format!("{:?}", action.kind()));
-        let (request, salt) = (RequestId::from_bytes([n; 16]), Salt([n; 32]));
-        let level = if let MetaAction::Account(action) = &action { action.min_level().max(3) } else { 3 };
-        let commands = vec![MetaCommand { request, actor, stamp_us: n.into(), level, rule: 18, salt, action }];
-        let batch = MetaBatch { commands };
-        assert_eq!(MetaBatch::decode(&batch.encode()).as_ref(), Ok(&batch));
-        self.lines.push((name, batch.encode().to_vec()));
-        let Ok(applied) = self.meta.apply(&self.rows, &[&batch]);
-        self.rows.commit(&applied.changes);
-        let Ok(again) = Meta::load(&self.rows);
-        assert_eq!(again.view(), self.meta.view(), "reloading gives the same view");
-        if let MetaOutcome::Refused(refusal) = applied.outcomes[0] { Err(refusal) } else { Ok(()) }
-    }
-
-    /// Requests the plan as the system actor, which needs no account, and has Bob approve it.
     fn set(&mut self, plan: OfficePlan) -> Result<(), Refusal> {
-        let before = self.meta.view().clone();
-        self.run(
-            PersonId::SYSTEM,
-            MetaAction::Account(AccountAction::RequestApproval(ApprovalAction::SetOffice(plan))),
-        )?;
-        assert_eq!(*self.meta.view(), before, "an unapproved request changes nothing");
-        let Ok(open) = open_approval_requests(&self.rows);
-        self.run(BOB, MetaAction::Account(AccountAction::Approve(open[0].0)))
+        self.approve(ApprovalAction::SetOffice(plan))
     }
 
     fn homes(&self) -> Vec<&str> {
-        self.meta.view().shards.iter().map(|place| place.home.as_ref().map_or("", |home| &home.site)).collect()
+        self.view().shards.iter().map(|place| place.home.as_ref().map_or("", |home| &home.site)).collect()
     }
 }
 
 #[test]
 fn office_needs_enough_nodes_and_leaves_one_shard_spread() {
-    let mut company = Fixture::new();
+    let mut company = four_shards();
     assert_eq!(company.set(plan("bangalor", 0, 8)), Err(Refusal::TooFewNodes));
     assert_eq!(company.set(OfficePlan { form: Form::Inside, ..plan("bangalore", 1, 8) }), Err(Refusal::TooFewNodes));
     assert_eq!(company.set(plan("bangalore", 1, 3)), Err(Refusal::InvalidContent));
@@ -92,25 +53,25 @@ fn office_needs_enough_nodes_and_leaves_one_shard_spread() {
     assert_eq!(company.homes(), ["", "bangalore", "bangalore", ""], "the office keeps its first shard");
     let restore = MetaAction::Restore { cluster: ClusterId::from_bytes([9; 16]), node: node(6), statement: "x".into() };
     assert_eq!(company.run(PersonId::SYSTEM, restore), Ok(()));
-    assert_eq!((company.homes(), company.meta.view().offices.len()), (vec![""; 4], 0));
+    assert_eq!((company.homes(), company.view().offices.len()), (vec![""; 4], 0));
 }
 
 #[test]
 fn longer_previous_lease_applies_until_it_must_have_expired() {
-    let mut company = Fixture::new();
+    let mut company = four_shards();
     for lease_s in [86_400, 3_600, 8] {
         assert_eq!(company.set(plan("bangalore", 1, lease_s)), Ok(()));
-        assert_eq!(company.meta.view().offices["bangalore"].longest_lease_s(2 * DAY_US), 86_400);
+        assert_eq!(company.view().offices["bangalore"].longest_lease_s(2 * DAY_US), 86_400);
     }
-    assert_eq!(company.meta.view().offices["bangalore"].longest_lease_s(4 * DAY_US), 8);
+    assert_eq!(company.view().offices["bangalore"].longest_lease_s(4 * DAY_US), 8);
     assert_eq!(company.set(plan("bangalore", 1, 90_000)), Ok(()));
-    assert_eq!(company.meta.view().offices["bangalore"].longest_lease_s(0), 90_000);
+    assert_eq!(company.view().offices["bangalore"].longest_lease_s(0), 90_000);
 }
 
 // Promise rolling-upgrades.
 #[test]
 fn office_observer_and_slot_claim_formats_match_golden_file() {
-    let mut company = Fixture::new();
+    let mut company = four_shards();
     assert_eq!((company.set(plan("bangalore", 1, 9)), company.set(plan("bangalore", 1, 8))), (Ok(()), Ok(())));
     let shard = ShardId::from_bytes([1; 16]);
     let set = |observers| MetaAction::SetReplicas { shard, voters: vec![1, 2, 3], observers, epoch: 2 };
@@ -118,7 +79,7 @@ fn office_observer_and_slot_claim_formats_match_golden_file() {
     assert_eq!(company.run(PersonId::SYSTEM, set(vec![5])), Ok(()));
     assert_eq!(company.run(PersonId::SYSTEM, MetaAction::DecommissionNode(5)), Ok(()));
     assert_eq!(company.run(PersonId::SYSTEM, MetaAction::RetireNode(5)), Err(Refusal::NodeInUse));
-    let person = HomeSlots::of(company.meta.view()).person("bangalore", ANN);
+    let person = HomeSlots::of(company.view()).person("bangalore", ANN);
     let direct = RoomId::derive_direct(ClusterId::from_bytes([8; 16]), person, BOB);
     let is_new = |(name, _): &(String, _)| ["Shard 01", "Office", "Act "].iter().any(|new| name.starts_with(new));
     let mut lines = company.lines;
@@ -134,11 +95,11 @@ fn office_observer_and_slot_claim_formats_match_golden_file() {
 
 #[test]
 fn strict_mode_stays_until_a_plan_turns_it_off() {
-    let mut company = Fixture::new();
+    let mut company = four_shards();
     let steps = [(true, Some(true), true), (true, None, true), (true, Some(false), false), (true, Some(true), true)];
     for (offsite_ack, strict, expected) in steps.into_iter().chain([(false, None, false), (true, Some(true), true)]) {
         assert_eq!(company.set(OfficePlan { offsite_ack, strict, ..plan("bangalore", 1, 8) }), Ok(()));
-        assert_eq!(company.meta.view().offices["bangalore"].strict, expected);
+        assert_eq!(company.view().offices["bangalore"].strict, expected);
     }
     company.lines.extend(rows_of(&company.rows).into_iter().filter(|(name, _)| name.starts_with("Office")));
     golden("level4_strict.hex", &company.lines);

@@ -4,6 +4,7 @@ mod branches;
 mod codecs;
 mod determinism;
 mod failover;
+mod fixture;
 pub(crate) mod golden;
 mod homes;
 mod list_costs;

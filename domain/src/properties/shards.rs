@@ -2,37 +2,22 @@
 
 use proptest::prelude::*;
 
+use super::fixture::{Fixture, node_at, site};
 use super::golden::{golden, refusal_lines, rows_of};
-use crate::base::ids::{ClusterId, NodeId, PersonId, RequestId, RoomId, ShardId};
+use crate::base::ids::{ClusterId, NodeId, PersonId, RoomId, ShardId};
 use crate::base::refusal::Refusal;
-use crate::crypto::envelope::Salt;
 use crate::limits::{MAX_WEIGHT, SLOTS};
 use crate::meta::cluster::failover::{FailoverAction, Successor};
-use crate::meta::compliance::approvals::{ApprovalAction, open_approval_requests};
-use crate::meta::identity::AccountAction;
-use crate::meta::{
-    Form, Meta, MetaAction, MetaBatch, MetaCommand, MetaOutcome, MetaView, NodeInfo, OfficePlan, ShardAction, SiteName,
-};
+use crate::meta::compliance::approvals::ApprovalAction;
+use crate::meta::{Form, MetaAction, NodeInfo, OfficePlan, ShardAction, SiteName};
 use crate::placement::{HomeSlots, has_voters, next_placement};
-use crate::store::rows::MemRows;
+use crate::rules::rule_id::RuleId;
 use crate::testkit::{ANN, BOB};
 
 const SYSTEM: PersonId = PersonId::SYSTEM;
 
-struct Fixture {
-    meta: Meta,
-    rows: MemRows,
-    /// The name and encoding of each command so far, for the golden file.
-    lines: Vec<(String, Vec<u8>)>,
-}
-
-fn site(name: &str) -> SiteName {
-    SiteName::new(name).expect("a name")
-}
-
 fn node(id: NodeId) -> NodeInfo {
-    let site = ["bonn", "bonn", "paris", "boston", "boston", "boston"][id as usize - 1];
-    NodeInfo { id, name: format!("node{id}"), site: site.into(), address: format!("h{id}:1") }
+    node_at(id, ["bonn", "bonn", "paris", "boston", "boston", "boston"][id as usize - 1])
 }
 
 fn add(count: u16, office: &str, confined: &[&str]) -> MetaAction {
@@ -40,54 +25,18 @@ fn add(count: u16, office: &str, confined: &[&str]) -> MetaAction {
     MetaAction::Shards(ShardAction::Add { count, office: SiteName::new(office), confined })
 }
 
+/// Two shards, with nodes 1 and 2 in Bonn, 3 in Paris, and 4 to 6 in Boston.
+fn at_level_3() -> Fixture {
+    Fixture::bootstrap((1..=6).map(node), &[[1, 3, 4]; 2], RuleId::ClusterKeepsItself)
+}
+
+fn at_level_4() -> Fixture {
+    let mut company = at_level_3();
+    assert_eq!(company.run(SYSTEM, MetaAction::RaiseLevel(4)), Ok(()));
+    company
+}
+
 impl Fixture {
-    /// Two shards at feature level 3, with nodes 1 and 2 in Bonn, 3 in Paris, and 4 to 6 in Boston.
-    fn at_level_3() -> Self {
-        let rows = MemRows::default();
-        let Ok(meta) = Meta::load(&rows);
-        let mut company = Self { meta, rows, lines: Vec::new() };
-        let (cluster, nodes) = (ClusterId::from_bytes([8; 16]), (1..=6).map(node).collect());
-        let shards = (1..=2).map(|n| (ShardId::from_bytes([n; 16]), vec![1, 3, 4])).collect();
-        let bootstrap = MetaAction::Bootstrap { cluster, nodes, meta: vec![1, 3, 4], shards, for_load_tests: false };
-        assert_eq!(company.run(SYSTEM, bootstrap), Ok(()));
-        company
-    }
-
-    fn new() -> Self {
-        let mut company = Self::at_level_3();
-        assert_eq!(company.run(SYSTEM, MetaAction::RaiseLevel(4)), Ok(()));
-        company
-    }
-
-    fn view(&self) -> &MetaView {
-        self.meta.view()
-    }
-
-    fn run(&mut self, actor: PersonId, action: MetaAction) -> Result<(), Refusal> {
-        self.run_as(self.lines.len() as u8 + 1, actor, action)
-    }
-
-    fn run_as(&mut self, n: u8, actor: PersonId, action: MetaAction) -> Result<(), Refusal> {
-        let (name, level) = (format!("{:?}", action.kind()), self.view().level().max(3));
-        let (request, salt) = (RequestId::from_bytes([n; 16]), Salt([n; 32]));
-        let commands = vec![MetaCommand { request, actor, stamp_us: n.into(), level, rule: 18, salt, action }];
-        let batch = MetaBatch { commands };
-        assert_eq!(MetaBatch::decode(&batch.encode()).as_ref(), Ok(&batch));
-        self.lines.push((name, batch.encode().to_vec()));
-        let Ok(applied) = self.meta.apply(&self.rows, &[&batch]);
-        self.rows.commit(&applied.changes);
-        let Ok(again) = Meta::load(&self.rows);
-        assert_eq!(again.view(), self.view(), "reloading gives the same view");
-        if let MetaOutcome::Refused(refusal) = applied.outcomes[0] { Err(refusal) } else { Ok(()) }
-    }
-
-    /// Requests a change as the system actor, which needs no account, and has Bob approve it.
-    fn approve(&mut self, change: ApprovalAction) -> Result<(), Refusal> {
-        self.run(SYSTEM, MetaAction::Account(AccountAction::RequestApproval(change)))?;
-        let Ok(open) = open_approval_requests(&self.rows);
-        self.run(BOB, MetaAction::Account(AccountAction::Approve(open[0].0)))
-    }
-
     fn set_office(&mut self, name: &str, shards: u16) -> Result<(), Refusal> {
         let (site, form) = (site(name), Form::Near);
         let plan =
@@ -126,7 +75,7 @@ impl Fixture {
 
 #[test]
 fn retried_addition_adds_its_shards_once() {
-    let mut company = Fixture::at_level_3();
+    let mut company = at_level_3();
     assert_eq!(company.run_as(200, ANN, add(2, "", &[])), Err(Refusal::LevelTooLow));
     assert_eq!(company.run(SYSTEM, MetaAction::RaiseLevel(4)), Ok(()));
     assert!(!company.view().has_added_shards());
@@ -141,7 +90,7 @@ fn retried_addition_adds_its_shards_once() {
 
 #[test]
 fn addition_that_the_nodes_cannot_host_is_refused() {
-    let mut company = Fixture::new();
+    let mut company = at_level_4();
     assert_eq!((company.set_office("bonn", 0), company.set_office("paris", 0)), (Ok(()), Ok(())));
     for (action, refusal) in [
         (add(0, "", &[]), Refusal::InvalidContent),
@@ -165,7 +114,7 @@ fn addition_that_the_nodes_cannot_host_is_refused() {
 
 #[test]
 fn shard_that_is_placed_again_gets_a_new_id() {
-    let mut company = Fixture::new();
+    let mut company = at_level_4();
     assert_eq!(company.run(ANN, add(1, "", &[])), Ok(()));
     let shard = company.forming();
     assert_eq!(company.open(shard, &[]), Err(Refusal::InvalidContent));
@@ -189,7 +138,7 @@ fn shard_that_is_placed_again_gets_a_new_id() {
 
 #[test]
 fn last_shard_for_new_rooms_cannot_be_closed() {
-    let mut company = Fixture::new();
+    let mut company = at_level_4();
     company.grow("", &["bonn", "paris"], &[1, 2, 3]);
     assert_eq!(company.set_weight(0, MAX_WEIGHT + 1), Err(Refusal::InvalidContent));
     assert_eq!((company.set_weight(0, 0), company.set_weight(1, 0)), (Ok(()), Err(Refusal::LastOpenShard)));
@@ -203,7 +152,7 @@ fn last_shard_for_new_rooms_cannot_be_closed() {
 
 #[test]
 fn confined_shard_gets_no_replica_outside_its_sites() {
-    let mut company = Fixture::new();
+    let mut company = at_level_4();
     let outside = Err(Refusal::OutsideConfinement);
     let shard = company.grow("", &["paris", "bonn", "paris"], &[1, 2, 3]);
     assert_eq!(company.view().shards[2].confined, ["bonn", "paris"]);
@@ -216,9 +165,28 @@ fn confined_shard_gets_no_replica_outside_its_sites() {
     assert_eq!(company.set_office("boston", 2), Err(Refusal::TooFewShards), "a confined shard is not company-wide");
 }
 
+// Promise confined-stays-inside.
+#[test]
+fn site_with_a_forming_or_open_confined_shard_gets_no_other_slot() {
+    let mut company = at_level_4();
+    let slots = [None, Some(0), Some(SLOTS as u16), Some(SLOTS as u16 + 1)];
+    let allowed = |company: &Fixture, site| slots.map(|slot| company.view().allows_new_room(site, slot));
+    company.grow("", &["boston"], &[4, 5, 6]);
+    assert_eq!(allowed(&company, "paris"), [true; 4]);
+    assert_eq!(company.run(ANN, add(1, "", &["bonn", "paris"])), Ok(()));
+    assert_eq!(allowed(&company, "Paris"), [false; 4]);
+    assert_eq!(company.place(company.forming(), &[1, 2, 3]), Ok(()));
+    assert_eq!(company.open(company.forming(), &[1, 2, 3]), Ok(()));
+    assert_eq!(company.run(ANN, add(1, "", &["bonn", "paris"])), Ok(()));
+    assert_eq!(allowed(&company, "paris"), [false, false, false, true], "further shards are not waited for");
+    for site in ["lyon", SiteName::COMPANY, ""] {
+        assert_eq!(allowed(&company, site), [true; 4], "{site}");
+    }
+}
+
 #[test]
 fn confined_shard_keeps_its_home_if_its_office_gives_up_shards() {
-    let mut company = Fixture::new();
+    let mut company = at_level_4();
     assert_eq!(company.set_office("bonn", 1), Ok(()));
     let shard = company.grow("bonn", &["bonn", "paris"], &[1, 2, 3]);
     assert_eq!(company.set_office("bonn", 0), Ok(()));
@@ -227,7 +195,7 @@ fn confined_shard_keeps_its_home_if_its_office_gives_up_shards() {
 
 #[test]
 fn failover_keeps_confinement_and_weight() {
-    let mut company = Fixture::new();
+    let mut company = at_level_4();
     assert_eq!(company.set_office("bonn", 0), Ok(()));
     let (shard, site) = (company.grow("bonn", &["bonn", "paris"], &[1, 2, 3]), site("bonn"));
     assert_eq!((company.set_weight(2, 7), company.run(ANN, add(1, "bonn", &[]))), (Ok(()), Ok(())));
@@ -248,7 +216,7 @@ fn failover_keeps_confinement_and_weight() {
 
 #[test]
 fn restore_keeps_open_shards_and_drops_forming_ones() {
-    let mut company = Fixture::new();
+    let mut company = at_level_4();
     company.grow("", &["bonn", "paris"], &[1, 2, 3]);
     assert_eq!((company.set_weight(0, 0), company.run(ANN, add(1, "", &[]))), (Ok(()), Ok(())));
     let (before, cluster) = (HomeSlots::of(company.view()), ClusterId::from_bytes([9; 16]));
@@ -260,7 +228,7 @@ fn restore_keeps_open_shards_and_drops_forming_ones() {
 // Promise rolling-upgrades.
 #[test]
 fn added_shard_formats_match_golden_file() {
-    let mut company = Fixture::new();
+    let mut company = at_level_4();
     assert_eq!(company.set_office("bonn", 0), Ok(()));
     company.lines.iter_mut().for_each(|(name, _)| name.clear());
     company.grow("", &[], &[1, 3, 4]);
@@ -284,7 +252,7 @@ proptest! {
     /// Drives the controller's steps while nodes fail and weights change.
     #[test]
     fn id_never_changes_its_shard(steps in prop::collection::vec((0..8u8, 1..=6u64, any::<[u8; 16]>()), 1..40)) {
-        let mut company = Fixture::new();
+        let mut company = at_level_4();
         let (mut rooms, mut users) = (Vec::new(), Vec::new());
         for (what, down, random) in steps {
             let (view, up) = (company.view().clone(), |id| id != down);
