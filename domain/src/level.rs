@@ -142,6 +142,9 @@ pub const ADDED_SHARDS: u64 = 4;
 /// The first level at which any number of tokens can be revoked, and expired revocations are purged oldest first.
 pub const UNLIMITED_REVOCATIONS: u64 = 4;
 
+/// The first level at which an approval request records its requester's operator claim, if their sign-in did not.
+pub const REQUESTS_RECORD_CLAIMS: u64 = 4;
+
 /// The newest level that this program supports.
 pub const NEWEST: u64 = LEVELS.len() as u64;
 
