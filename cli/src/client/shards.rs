@@ -10,6 +10,7 @@ use hansard_domain::Refusal;
 use hansard_domain::limits::REPLICAS;
 use serde_json::{Map, Value};
 
+use crate::exit::Failure;
 use crate::output::render;
 
 const POLL_INTERVAL: Duration = Duration::from_millis(250);
@@ -62,10 +63,14 @@ pub(super) async fn run(client: &Client, command: ShardsCommand) -> anyhow::Resu
 async fn add(client: &Client, args: &AddArgs) -> anyhow::Result<(String, Map<String, Value>)> {
     let before = client.cluster_status().await?;
     let added = client.add_shards(args.count, args.office.as_deref().unwrap_or_default(), &args.confined).await;
-    added.map_err(|error| match error.reason() == Some(Refusal::TooFewNodesAtSites.reason()) {
-        true => anyhow::Error::new(error).context(node_shortage(&before, &args.confined)),
-        false => error.into(),
-    })?;
+    let too_few = Refusal::TooFewNodesAtSites.reason();
+    if added.as_ref().is_err_and(|error| error.reason() == Some(too_few)) {
+        // The server's message assumes a cluster of at least three nodes.
+        let shortage = node_shortage(&before, &args.confined);
+        let text = format!("refused ({too_few}): {shortage}: check the site names, or add nodes there");
+        return Err(Failure::refused(text).into());
+    }
+    added?;
     let before = before.shards.len();
     let mut shown = Vec::new();
     let (opened, forming) = loop {

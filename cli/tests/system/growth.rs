@@ -54,6 +54,13 @@ async fn cluster_grows_under_load() {
     assert_eq!(refusal(fay.add_shards(1, "", &[]).await), "NOT_OPERATOR");
     assert_eq!(refusal(fay.set_shard_weight("0", 0).await), "NOT_OPERATOR");
     assert_eq!(refusal(alice.add_shards(1, "nowhere", &[]).await), "OFFICE_UNKNOWN");
+    // Without `--offices`, the certificates name no office. One of the nodes leads `meta`, and knows at least its own.
+    let sites = ["boston", "denver", "bangalore"].map(str::to_owned);
+    let unverified = alice.add_shards(1, "", &sites).await.expect_err("refused").to_string();
+    assert!(unverified.contains("NODE_STATE") && unverified.contains("name none: node"), "{unverified}");
+    let too_few = cluster.try_run("alice", 0, &["cluster", "shards", "add", "1", "--confined", "nowhere"]);
+    let message = String::from_utf8_lossy(&too_few.stderr);
+    assert!(too_few.status.code() == Some(3) && message.matches("in total").count() == 1, "{too_few:?}");
 
     let before_growth = request_id().parse().unwrap();
     let old_rooms = [create(&fay.with_request_id(before_growth)).await, create(&fay).await];

@@ -19,6 +19,8 @@ use crate::traffic::client;
 /// Occurs in everything that is written to the confined room.
 const MARKER: &str = "quokkamarker";
 const OPERATOR: &str = "operator1";
+/// The arguments that add the confined shard. The request id allows a retry.
+const ADDITION: [&str; 4] = ["--confined", "denver,boston", "--request-id", "5e1f0c7a9b3d4e2f8a6c1b0d7e9f3a24"];
 
 /// The confined shard and its room.
 struct Confined {
@@ -51,7 +53,7 @@ async fn confined_room_reaches_no_disk_at_another_site() {
 
 /// Carol's home shard and router are in Bangalore, so her claim and all her requests pass through that office.
 fn create_room_from_abroad(cluster: &Cluster) -> Confined {
-    let name = cluster.add_shards(OPERATOR, 1, &["--confined", "denver,boston"]).remove(0);
+    let name = cluster.add_shards(OPERATOR, 1, &ADDITION).remove(0);
     let (room_name, topic) = (format!("{MARKER}-name"), format!("{MARKER}-topic"));
     let create = ["room", "create", &room_name, "--topic", &topic, "--office", "denver", "--output", "json"];
     let room: Value = serde_json::from_str(&cluster.run("carol", BANGALORE, &create)).unwrap();
@@ -146,6 +148,9 @@ async fn node_without_an_office_gets_no_entries(cluster: &Cluster, Confined { na
         .await;
     cluster.run("carol", BANGALORE, &["send", room, &text]);
     assert_eq!(files_with(&node.data, &text), Vec::<PathBuf>::new());
+    // A retry gets its first outcome, although the certificate would now fail the addition.
+    let retried = cluster.run(OPERATOR, BOSTON, &[&["cluster", "shards", "add", "1"][..], &ADDITION[..]].concat());
+    assert!(retried.contains("an earlier attempt"), "{retried}");
 }
 
 fn issue_without_office(dev: &Path, process: &str) {

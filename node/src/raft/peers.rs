@@ -152,6 +152,12 @@ impl Peers {
         peer.is_some_and(|peer| peer.link().is_none() || self.detector.lost(node))
     }
 
+    /// Whether the open stream to the node has no verified site, so that no confined shard is sent on it.
+    pub(crate) fn lacks_office(&self, node: u64) -> bool {
+        let link = self.peers.lock().expect("lock not poisoned").get(&node).and_then(|peer| peer.link());
+        link.is_some_and(|link| link.site.lock().expect("lock not poisoned").is_none())
+    }
+
     /// Returns a channel for the node's other gRPC services. It connects on first use.
     pub fn channel(&self, node: &NodeInfo) -> std::io::Result<Channel> {
         channel(self.dial.transport.clone(), &node.address, self.dial.tls.clone(), Role::Node)

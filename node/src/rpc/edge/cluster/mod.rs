@@ -1,5 +1,6 @@
 //! Handles calls about the cluster itself: its status, operator commands, and coordination between routers.
 
+mod certificates;
 pub(super) mod coordination;
 mod isolated_offices;
 pub(super) mod operate;

@@ -6,6 +6,7 @@ use hansard_domain::level::{ADDED_SHARDS, PLACEMENT_ORDERS};
 use hansard_domain::meta::compliance::approvals::{
     ApprovalAction, ApprovalState, approval_request, approval_requested_at, open_approval_requests,
 };
+use hansard_domain::meta::compliance::profile_erasure::has_outcome;
 use hansard_domain::meta::{self as domain, MetaAction, MetaOutcome, MetaView, NodeState, Order, ShardAction, Shift};
 use hansard_domain::placement::keeps_form;
 use hansard_domain::{NodeId, PersonId, Refusal, RequestId, ShardId};
@@ -19,6 +20,7 @@ use hansard_proto::{
 use hansard_storage::ShardRows;
 use tonic::Code;
 
+use super::certificates::missing_offices_at;
 use crate::{
     error::invalid,
     meta::{self, levels},
@@ -100,7 +102,11 @@ pub(crate) async fn operate(
         Command::AddShards(_) | Command::SetShardWeight(_) if view.level() < ADDED_SHARDS => {
             return Err(status::from_refusal(Refusal::LevelTooLow));
         }
-        Command::AddShards(params) => MetaAction::Shards(shards::addition(params)?),
+        Command::AddShards(params) => {
+            let addition = shards::addition(params)?;
+            check_certificates(node, &replica, principal.person, request, &params.confined).await?;
+            MetaAction::Shards(addition)
+        }
         Command::SetShardWeight(params) => {
             let (shard, weight) = (shard_named(&view, &params.shard)?, shards::weight(Some(params.weight))?);
             MetaAction::Shards(ShardAction::SetWeight { shard, weight })
@@ -213,6 +219,21 @@ async fn record_placement_order(
         }
     }
     Ok(wire::Done::default())
+}
+
+/// Refuses to add confined shards that could not form, because an addition cannot be cancelled.
+async fn check_certificates(
+    node: &Node,
+    replica: &MetaShard,
+    actor: PersonId,
+    request: RequestId,
+    sites: &[String],
+) -> Result<(), Status> {
+    let view = replica.view().borrow().clone();
+    let Some(problem) = missing_offices_at(&node.member, &view, sites) else { return Ok(()) };
+    // A retry gets its original outcome, even if a certificate has changed since.
+    let is_retry = replica.read(move |rows| has_outcome(rows, actor, request)).await.map_err(reply::reading)?;
+    if is_retry { Ok(()) } else { Err(precondition_failed(problem)) }
 }
 
 /// Refuses a leadership transfer that can never succeed, so that the caller does not wait for it.

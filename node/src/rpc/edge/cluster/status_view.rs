@@ -15,7 +15,7 @@ use hansard_proto::{
     v1,
 };
 
-use super::{isolated_offices, shard_size};
+use super::{certificates::missing_offices, isolated_offices, shard_size};
 use crate::{
     member::{ReplicaReport, info_of},
     meta::levels,
@@ -97,11 +97,14 @@ fn build_status(node: &Arc<Node>, view: &MetaView) -> wire::Status {
 }
 
 fn forming_shard(node: &Node, view: &MetaView, place: &ShardPlace) -> v1::FormingShard {
+    let confined_voters = place.voters.iter().copied().filter(|_| place.is_confined());
+    let waits_for = forming_wait(view, place, |id| node.member.reachable(id))
+        .or_else(|| missing_offices(&node.member, view, confined_voters));
     v1::FormingShard {
         home: place.home.as_ref().map(|home| home.site.clone()).unwrap_or_default(),
         confined: place.confined.clone(),
         voters: place.voters.clone(),
-        waits_for: forming_wait(view, place, |id| node.member.reachable(id)).unwrap_or_default(),
+        waits_for: waits_for.unwrap_or_default(),
     }
 }
 
