@@ -7,7 +7,7 @@ use std::path::{Path, PathBuf};
 use anyhow::{Context, Result, bail};
 use hansard_domain::tree::Hash;
 use hansard_domain::{Body, ClusterId, Header, Kind, PersonId, RequestId, RoomId, ShardId};
-use hansard_evidence::{Checkpoint, Ledger, Note, Origin, Verifier};
+use hansard_evidence::{Checkpoint, Ledger, LedgerError, Note, Origin, Verifier};
 use hansard_export::{Manifest, proofs, shard_file_path};
 
 use super::copies::{ExportedRecord, count_missing, ends_early, has_later_entries, history_rewritten};
@@ -248,6 +248,13 @@ impl Export<'_> {
                 let summary = format!("shard {}: {size} entries{until}, signed by {}", origin.shard, names.join(", "));
                 self.report.details.push(summary);
             }
+            Err(LedgerError::TooFew { signed, voters, known_only: true }) => self.report.findings.push(format!(
+                "the checkpoint of shard {}: only {signed} of the {voters} nodes that store this audit log have signed \
+                 the checkpoint with a known key, but a majority is required. Either nodes were added or replaced \
+                 since you got the keys, or the export is forged. Obtain the current output of `hansard audit keys` \
+                 over a trusted channel, and pass it with --known",
+                origin.shard
+            )),
             Err(error) => self.report.findings.push(format!("the checkpoint of shard {}: {error}", origin.shard)),
         }
     }

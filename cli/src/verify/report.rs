@@ -12,7 +12,8 @@ use crate::output::{Output, print, render};
 const MAX_PRINTED_FINDINGS: usize = 20;
 
 pub(super) const STRICT_FAILURE: &str = "failed strict verification. Not checked";
-pub(super) const UNVERIFIED_KEYS: &str = "whether the signing keys belong to the cluster (use --known)";
+pub(super) const UNVERIFIED_KEYS: &str = "whether the signing keys belong to the cluster (no keys were supplied: add \
+     --known with the output of `hansard audit keys`)";
 
 #[derive(Debug, Default)]
 pub(super) struct Report {

@@ -228,6 +228,8 @@ fn foreign_keys_and_checkpoints_are_reported() {
     export(theirs.path(), stranger, &TEXTS);
     let found = findings(ours.path(), &trusted::read(&[theirs.path().to_owned()]).unwrap());
     assert!(found.contains(&stranger.to_string()) && found.contains("--known"), "{found}");
+    let verdict = verify(ours.path(), &trusted::read(&[ours.path().to_owned()]).unwrap()).verdict();
+    assert!(verdict.contains("no keys were supplied"), "an export supplies no keys: {verdict}");
     let keys = ours.path().join("keys");
     let with = |nodes: &[u8]| {
         let keys_of = |node: &u8| format!("{}\n", signer(CLUSTER, *node).verifier());
@@ -235,10 +237,9 @@ fn foreign_keys_and_checkpoints_are_reported() {
         findings(ours.path(), &trusted::read(std::slice::from_ref(&keys)).unwrap())
     };
     assert_eq!(with(&[1, 2, 3]), "");
-    assert!(
-        with(&[3, 7])
-            .contains("0 of the 3 nodes that store this audit log have signed the checkpoint with a known key")
-    );
+    let found = with(&[3, 7]);
+    assert!(found.contains("0 of the 3 nodes that store this audit log have signed the checkpoint with a known key"));
+    assert!(found.contains("nodes were added or replaced") && !found.contains("omit"), "{found}");
 }
 
 /// Builds the audit logs of a cluster that was restored from the first `kept` texts of another cluster.
