@@ -67,7 +67,7 @@ impl Printer {
 
     pub(crate) fn event(&self, event: &Event, reactions: &[ReactionCount]) -> anyhow::Result<()> {
         if self.output == Output::Table {
-            let (sender, person) = (self.names.show(&event.sender), self.names.show(&event.person));
+            let (sender, person) = (self.names.label(&event.sender), self.names.label(&event.person));
             print::line(&render::event(event, sender, person))?;
             return if reactions.is_empty() { Ok(()) } else { print::line(&render::reactions(reactions)) };
         }

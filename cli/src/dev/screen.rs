@@ -132,10 +132,11 @@ fn example_commands(styler: &Styler, layout: &Layout, has_room: bool, survives: 
     )
 }
 
-/// Returns the command that runs this program in a shell: `hansard`, or its full path if it is not on `PATH`.
+/// Returns the command that runs this program in a shell: its file name, or its full path if it is not on `PATH`.
 fn program() -> String {
-    let path = people::directory_missing_from_path().map(|directory| format!("{directory}/hansard"));
-    path.map_or_else(|| "hansard".to_owned(), |path| shell_word(&path).to_string())
+    let path = std::env::current_exe().unwrap_or_else(|_| "hansard".into());
+    let name = path.file_name().filter(|_| people::directory_missing_from_path().is_none());
+    shell_word(&name.unwrap_or(path.as_os_str()).to_string_lossy()).into_owned()
 }
 
 /// Prints each office's URL and users, and example commands, once a cluster with offices is ready.
@@ -210,5 +211,16 @@ pub(super) fn status(children: &[ChildStatus], output: Output) -> Result<()> {
             print_line(&table.to_string());
             Ok(())
         }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn program_has_the_name_of_the_running_binary() {
+        let words = shlex::split(&program()).unwrap();
+        assert_eq!(Path::new(&words[0]).file_name(), std::env::current_exe().unwrap().file_name());
     }
 }

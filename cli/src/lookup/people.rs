@@ -27,6 +27,8 @@ const BATCH: usize = 1_000;
 #[derive(Default)]
 pub(crate) struct NameCache {
     by_id: HashMap<String, String>,
+    /// The labels of the bots in `by_id` that have a name.
+    bots: HashMap<String, String>,
 }
 
 impl NameCache {
@@ -42,10 +44,11 @@ impl NameCache {
         let new: HashSet<_> = ids.filter(|id| !id.is_empty() && !self.by_id.contains_key(*id)).collect();
         let new: Vec<String> = new.into_iter().map(str::to_owned).collect();
         if self.by_id.len() + new.len() > MAX_CACHED_NAMES {
-            self.by_id.clear();
+            *self = Self::default();
         }
         for batch in new.chunks(BATCH) {
             if let Ok(Ok(people)) = tokio::time::timeout(LOOKUP_TIMEOUT, client.get_people(batch)).await {
+                self.bots.extend(people.iter().filter_map(bot_label));
                 self.by_id.extend(people.into_iter().map(display_name));
             }
         }
@@ -63,6 +66,17 @@ impl NameCache {
             None => id.get(..8).unwrap_or(id),
         }
     }
+
+    /// Like [`Self::show`], but gives a bot's name instead of its subject. Only for text output, because the name is
+    /// not unique.
+    pub(crate) fn label<'a>(&'a self, id: &'a str) -> &'a str {
+        self.bots.get(id).map_or_else(|| self.show(id), String::as_str)
+    }
+}
+
+/// Returns a bot's id and label. A bot can take any name, so the marker comes first and the name is quoted.
+fn bot_label(account: &Person) -> Option<(String, String)> {
+    (account.bot && !account.name.is_empty()).then(|| (account.id.clone(), format!("bot {:?}", account.name)))
 }
 
 /// Returns a user's id and a name that others can type: the token subject, or the user name if the subject is opaque.

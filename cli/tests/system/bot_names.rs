@@ -32,6 +32,10 @@ fn commands_accept_a_bot_name() {
     let (bot, room) = (create_bot(cluster, "nadia", "Deploy bot"), create_room(cluster, "nadia"));
     cluster.run("nadia", 0, &["room", "invite", &room, "Deploy bot"]);
     assert!(members(cluster, "nadia", &room).contains(&bot));
+    let history = cluster.run("nadia", 0, &["history", &room]);
+    assert!(history.contains("bot \"Deploy bot\""), "{history}");
+    let history = cluster.run("nadia", 0, &["history", &room, "--output", "json"]);
+    assert!(history.contains(&format!("\"bot {bot}\"")), "JSON keeps the subject: {history}");
     cluster.run("nadia", 0, &["token", "create", "pipeline", "--for", "Deploy bot"]);
     cluster.wait_applied();
     assert!(cluster.run("nadia", 0, &["token", "list", "--of", "Deploy bot"]).contains("pipeline"));
