@@ -60,7 +60,7 @@ impl Incoming {
         match until_known(|| client.send_draft(room, &draft)).await {
             // The earlier attempt replied with a different text.
             Err(error) if error.reason() == Some(REQUEST_REUSED) => Ok(()),
-            result => result.map(drop),
+            result => result.map(|receipt| client.core().provisional.mark_as_reply(room, receipt.seq, *seq)),
         }
     }
 }

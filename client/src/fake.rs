@@ -11,8 +11,9 @@ use futures_util::Stream;
 use hansard_proto::{
     any, status,
     v1::{
-        Ack, Call, ConnectRequest, ConnectResponse, Event, Followed, Gap, GetRoomRequest, GetRoomResponse, Hello, Pong,
-        Reconnect, Refusal, Reply, Room, RouterAddress, Send, Unfollowed, Welcome, connect_request,
+        Ack, Call, Commit, ConnectRequest, ConnectResponse, Event, Followed, Gap, GetRoomRequest, GetRoomResponse,
+        Hello, ListHistoryRequest, ListHistoryResponse, Pong, Reconnect, Refusal, Reply, Room, RouterAddress, Send,
+        SendMessageRequest, SendMessageResponse, Unfollowed, Welcome, connect_request,
         connect_response::Frame,
         reply,
         session_service_server::{SessionService, SessionServiceServer},
@@ -149,6 +150,17 @@ impl Fake {
                 let request: GetRoomRequest = any::unpack(body).unwrap();
                 let room = Room { id: request.room, ..Room::default() };
                 reply::Outcome::Body(any::pack(&GetRoomResponse { room: Some(room) }))
+            }
+            ("hansard.v1.MessageService/ListHistory", Some(body)) => {
+                let request: ListHistoryRequest = any::unpack(body).unwrap();
+                let events = self.events(&request.room).into_iter().skip(request.after_seq as usize).collect();
+                reply::Outcome::Body(any::pack(&ListHistoryResponse { events, ..ListHistoryResponse::default() }))
+            }
+            ("hansard.v1.MessageService/SendMessage", Some(body)) => {
+                let request: SendMessageRequest = any::unpack(body).unwrap();
+                let seq = self.commit(&request.request_id, &request.room, &request.text);
+                let commit = Some(Commit { room: request.room, seq, ..Commit::default() });
+                reply::Outcome::Body(any::pack(&SendMessageResponse { commit }))
             }
             _ => reply::Outcome::Status(status::new(Code::Unimplemented, "METHOD_UNKNOWN", "no such call")),
         };

@@ -53,6 +53,9 @@ pub enum Settled {
     Refused(ClientError),
     /// The client already keeps 64 MiB of changes, so it cannot resend this change if it is lost.
     NotKept,
+    /// A failover lost both a bot's reply and the message that it answers. The reply is not resent, because the bot
+    /// handles the message again if its sender resends it.
+    MessageLost,
 }
 
 /// A client's unsettled changes.
@@ -77,6 +80,8 @@ struct Room {
     changes: BTreeMap<u64, Change>,
     /// The new seqs of resent messages, for the changes that refer to them.
     moved: BTreeMap<u64, u64>,
+    /// For each of a bot's replies in `changes`, the seq of the message that it answers.
+    answers: BTreeMap<u64, u64>,
 }
 
 impl Provisional {
@@ -109,12 +114,28 @@ impl Provisional {
         texts.into_iter().for_each(|seq| self.settle(room, seq, Settled::Deleted));
     }
 
+    /// Makes the change at `seq`, if it is kept, depend on the message at `message_seq`.
+    pub(crate) fn mark_as_reply(&self, room: &str, seq: u64, message_seq: u64) {
+        if let Some(kept) = self.lock().rooms.get_mut(room).filter(|kept| kept.changes.contains_key(&seq)) {
+            kept.answers.insert(seq, message_seq);
+        }
+    }
+
+    /// Returns the seq of the message that the change at `seq` answers, if it is a bot's reply.
+    fn answered_message(&self, room: &str, seq: u64) -> Option<u64> {
+        self.lock().rooms.get(room)?.answers.get(&seq).copied()
+    }
+
     fn settle(&self, room: &str, seq: u64, outcome: Settled) {
         let mut state = self.lock();
         let Some(kept) = state.rooms.get_mut(room) else { return };
         let Some(change) = kept.changes.remove(&seq) else { return };
+        let answered = kept.answers.remove(&seq);
         if let Settled::Resent(commit) = &outcome {
             kept.moved.insert(seq, commit.seq);
+            if let Some(message_seq) = answered.filter(|_| kept.changes.contains_key(&commit.seq)) {
+                kept.answers.insert(commit.seq, message_seq);
+            }
         }
         if kept.changes.is_empty() {
             state.rooms.remove(room);
@@ -193,7 +214,7 @@ impl Client {
             for (&seq, state) in page.iter().zip(checked.states) {
                 let outcome = match CommitState::try_from(state).ok()? {
                     CommitState::Final => Settled::Final,
-                    CommitState::Lost => self.resend(provisional.to_resend(&room, seq)?).await?,
+                    CommitState::Lost => self.resend(&room, seq).await?,
                     CommitState::Provisional | CommitState::Unspecified => return None,
                 };
                 provisional.settle(&room, seq, outcome);
@@ -205,8 +226,19 @@ impl Client {
     }
 
     /// Resends a lost change. Returns `None` if the outcome is not known yet.
-    async fn resend(&self, change: Change) -> Option<Settled> {
-        match change.send(self).await {
+    async fn resend(&self, room: &str, seq: u64) -> Option<Settled> {
+        let provisional = &self.core().provisional;
+        let change = provisional.to_resend(room, seq)?;
+        let has_message = match provisional.answered_message(room, seq) {
+            Some(message_seq) => self.has_event(room, message_seq).await,
+            None => Ok(true),
+        };
+        let sent = match has_message {
+            Ok(true) => change.send(self).await,
+            Ok(false) => return Some(Settled::MessageLost),
+            Err(error) => Err(error),
+        };
+        match sent {
             Ok(commit) => Some(Settled::Resent(commit)),
             Err(error @ ClientError::Refused(_)) => match error.reason() {
                 Some("TOO_MANY_IN_FLIGHT") => None,
@@ -216,6 +248,12 @@ impl Client {
             Err(_) => None,
         }
     }
+
+    /// Whether a room has an event at `seq`. A failover never reuses the seqs that it lost.
+    async fn has_event(&self, room: &str, seq: u64) -> Result<bool, ClientError> {
+        let page = self.history(room, seq.saturating_sub(1), 0, 1).await?;
+        Ok(page.events.iter().any(|event| event.seq == seq))
+    }
 }
 
 #[cfg(test)]
@@ -223,6 +261,7 @@ mod tests {
     use hansard_proto::v1::{EditMessageRequest, RedactMessageRequest, SendMessageRequest};
 
     use super::*;
+    use crate::{Config, fake::Fake};
 
     fn message(text: &str) -> Change {
         Change::Send(SendMessageRequest { text: text.to_owned(), ..Default::default() })
@@ -252,6 +291,22 @@ mod tests {
         kept.settle("room", 6, Settled::Final);
         assert!(*kept.is_empty.borrow());
         assert_eq!(kept.lock().bytes, 0);
+    }
+
+    #[tokio::test]
+    async fn lost_reply_is_resent_only_if_its_message_survived() {
+        let (fake, url) = Fake::start().await;
+        let client = Client::connect(Config::new([url], "token")).await.unwrap();
+        let survivor = fake.commit("request", "room", "ping");
+        for (seq, message_seq) in [(10_u64, survivor), (11, survivor + 1)] {
+            let reply = SendMessageRequest { room: "room".into(), request_id: seq.to_string(), ..Default::default() };
+            client.core().provisional.keep("room", seq, Change::Send(reply));
+            client.core().provisional.mark_as_reply("room", seq, message_seq);
+        }
+        assert!(matches!(client.resend("room", 11).await, Some(Settled::MessageLost)));
+        assert_eq!(fake.events("room").len(), 1);
+        assert!(matches!(client.resend("room", 10).await, Some(Settled::Resent(_))));
+        assert_eq!(fake.events("room").len(), 2);
     }
 
     #[test]
