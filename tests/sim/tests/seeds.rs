@@ -56,6 +56,12 @@ fn more_growth_seeds_pass_and_three_replay_to_the_same_trace() {
     pass(2_000_000_003, 5);
 }
 
+/// In the last seed, a user opens a DM through an isolated office, with a user who was created during the partition.
+#[test]
+fn isolated_office_does_not_deny_a_new_user() {
+    pass(2_000_004_030, 3);
+}
+
 #[test]
 fn different_seeds_produce_different_traces() {
     let hash = |seed: &str| {

@@ -38,6 +38,11 @@ pub(super) async fn connect(token: &str, router: usize) -> Result<Client, Client
     }
 }
 
+/// Whether an isolated office refused the attempt. The caller should try again, which must succeed once faults end.
+fn is_office_isolated(error: &ClientError) -> bool {
+    error.reason() == Some("OFFICE_ALONE")
+}
+
 /// A user or operator who opens a new session at a random router for every attempt.
 pub(super) struct Roamer {
     token: String,
@@ -69,6 +74,7 @@ impl Roamer {
                     return Ok(client);
                 }
                 Ok(Err(ClientError::Unreachable(_))) | Err(_) => sleep(RETRY).await,
+                Ok(Err(error)) if is_office_isolated(&error) => sleep(RETRY).await,
                 Ok(Err(error)) => return Err(error),
             }
         }
@@ -84,6 +90,7 @@ impl Roamer {
             let client = self.sign_in().await?;
             match timeout(self.patience(), Box::pin(call(client.with_request_id(id)))).await {
                 Ok(Err(ClientError::Unknown { .. })) | Err(_) => self.shared.count("unknown_outcomes"),
+                Ok(Err(error)) if is_office_isolated(&error) => note(&format!("request {id} waits: {error}")),
                 Ok(known) => return known,
             }
             sleep(RETRY).await;

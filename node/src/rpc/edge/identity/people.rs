@@ -129,7 +129,8 @@ async fn known(node: &Node, params: &wire::ResolvePerson) -> Result<wire::Person
     found.map(view).ok_or_else(|| status::from_refusal(Refusal::PersonUnknown))
 }
 
-/// Reads users by id, omitting unknown ids.
+/// Reads users by id, omitting unknown ids. Routers read a single id to check that the user exists. An isolated office
+/// cannot deny that, because the user may have been created elsewhere during the partition.
 pub(crate) async fn read(
     node: &Arc<Node>,
     caller: Principal,
@@ -144,7 +145,11 @@ pub(crate) async fn read(
         true => visibility.filter_visible(by_ids(rows, ids)?),
         false => by_ids(rows, ids)?.into_iter().map(|person| visibility.restrict_profile(person)).collect(),
     };
+    let is_isolated = meta::is_isolated(&node.member);
     let people = read_as(node, caller, query).await?;
+    if is_isolated && people.is_empty() && params.people.len() == 1 && !only_open {
+        return Err(status::office_isolated(&node.member.local.site));
+    }
     Ok(wire::PersonPage { people: people.into_iter().map(view).collect(), ..wire::PersonPage::default() })
 }
 
