@@ -10,7 +10,7 @@ use hansard_client::{
         Shard, retention::Of,
     },
 };
-use hansard_domain::level::NEWEST;
+use hansard_domain::level::{NEWEST, TRUSTED_TIME};
 use rand::{
     Rng,
     rngs::StdRng,
@@ -49,6 +49,7 @@ pub(crate) async fn run(seed: u64, orders: Orders, history: History) -> turmoil:
     let mut client = connect_as(token.clone(), &mut rng).await?;
     let mut former = FormerReplicas::new();
     let (mut has_retention, mut is_held) = (false, false);
+    let (may_leap, mut may_trust_leap) = (Plan::new(seed).leap.is_some(), false);
     loop {
         sleep(Duration::from_millis(rng.random_range(300..1_500))).await;
         let status = match client.cluster_status().await {
@@ -70,7 +71,9 @@ pub(crate) async fn run(seed: u64, orders: Orders, history: History) -> turmoil:
         if !risen && (faults_ended || rng.random_ratio(1, 4)) {
             trace_result("upgrade the cluster", client.upgrade_cluster().await);
         }
-        if risen && !has_retention {
+        // Below this level, nodes forget a clock jump when they restart, and retention would follow the new time.
+        may_trust_leap |= may_leap && status.level < TRUSTED_TIME as u32;
+        if risen && !has_retention && !may_trust_leap {
             has_retention = set_retention(&client, Of::Everything(true), DEFAULT_RETENTION, &mut rng).await?;
         }
         let room = history.with(|inner| inner.rooms.get(&0).cloned());
