@@ -10,6 +10,7 @@ mod history;
 mod json;
 mod router;
 mod rows;
+mod slack;
 mod storage;
 mod text;
 mod token;
@@ -24,6 +25,7 @@ pub fn all() -> Vec<Target> {
         &token::TARGETS,
         &router::TARGETS,
         &text::TARGETS,
+        &slack::TARGETS,
         &cluster::TARGETS,
         &domain::TARGETS,
         &rows::TARGETS,

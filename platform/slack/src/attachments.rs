@@ -1,0 +1,105 @@
+//! Converts the attachments of Slack and Mattermost.
+
+use serde_json::Value;
+
+use crate::document::{Document, Span, is_blank, joined};
+use crate::mrkdwn::{self, Syntax};
+use crate::{blocks, emoji, json};
+
+/// The fields of an attachment that a message does not have.
+const OWN_FIELDS: [&str; 13] = [
+    "actions",
+    "author_icon",
+    "author_link",
+    "author_name",
+    "color",
+    "fallback",
+    "fields",
+    "footer",
+    "footer_icon",
+    "image_url",
+    "pretext",
+    "title",
+    "title_link",
+];
+
+/// Whether a body is itself an attachment. Without `text`, an unknown field suggests another format that happens to
+/// have a `title`, whose content would be lost.
+pub(crate) fn is_implied(body: &Value) -> bool {
+    let is_known = |name: &str| OWN_FIELDS.contains(&name) || json::is_option(name);
+    json::is_blank(&body["attachments"])
+        && json::is_blank(&body["blocks"])
+        && OWN_FIELDS.iter().any(|name| !json::is_blank(&body[*name]))
+        && (!json::is_blank(&body["text"])
+            || json::fields(body).all(|(name, value)| is_known(name) || json::is_blank(value)))
+}
+
+pub(crate) fn convert(attachment: &Value, document: &mut Document<'_>) {
+    if !attachment.is_object() {
+        return mrkdwn::add(attachment, Syntax::Either, document);
+    }
+    // Slack formats only the parts in `mrkdwn_in`. Mattermost has no such list, and formats all of them.
+    let syntax = |part: &str| match attachment["mrkdwn_in"].as_array() {
+        Some(parts) if !parts.is_empty() && !parts.iter().any(|listed| listed == part) => Syntax::Links,
+        _ => Syntax::Either,
+    };
+    mrkdwn::add(&attachment["pretext"], syntax("pretext"), document);
+    document.marker = emoji::circle(json::string(&attachment["color"]));
+    let start = document.size();
+    let title = linked(&attachment["title"], &attachment["title_link"], document);
+    let author = linked(&attachment["author_name"], &attachment["author_link"], document);
+    let author_style = if is_blank(&title) { Span::bold } else { Span::italic };
+    document.line(title.into_iter().map(Span::bold).collect());
+    document.line(author.into_iter().map(author_style).collect());
+    mrkdwn::add(&attachment["text"], syntax("text"), document);
+    blocks::convert(&attachment["blocks"], document);
+    add_fields(&attachment["fields"], syntax("fields"), document);
+    if document.size() == start {
+        mrkdwn::add(&attachment["fallback"], Syntax::Links, document);
+    }
+    let image = json::text(&attachment["image_url"]).map(|url| blocks::image("", &url));
+    let buttons = json::items(&attachment["actions"]).iter().map(|action| blocks::button(action, document));
+    let links = joined(image.into_iter().chain(buttons));
+    document.line(links);
+    let footer = mrkdwn::spans(&attachment["footer"], Syntax::Links, document);
+    document.footer(vec![footer.into_iter().map(Span::italic).collect()]);
+    document.marker = None;
+}
+
+/// Parses a title or a name, which is one link if it has a URL.
+fn linked(text: &Value, url: &Value, document: &mut Document<'_>) -> Vec<Span> {
+    let spans = mrkdwn::spans(text, Syntax::Links, document);
+    let Some(url) = json::text(url) else { return spans };
+    let label: String = spans.iter().map(|span| span.text.as_str()).collect();
+    vec![Span::link(&label, &url)]
+}
+
+fn add_fields(fields: &Value, syntax: Syntax, document: &mut Document<'_>) {
+    for field in json::items(fields) {
+        if field.get("title").is_some() || field.get("value").is_some() {
+            add_field(&field["title"], &field["value"], syntax, document);
+        } else {
+            mrkdwn::add(field, syntax, document);
+        }
+    }
+}
+
+/// Adds a field as `Title: value`, or with the value below the title if it has several lines.
+fn add_field(title: &Value, value: &Value, syntax: Syntax, document: &mut Document<'_>) {
+    let mut line = mrkdwn::spans(title, Syntax::Plain, document);
+    if line.last().is_some_and(|span| !span.text.ends_with([':', '?'])) {
+        line.push(Span::text(":"));
+    }
+    let mut line: Vec<Span> = line.into_iter().map(Span::bold).collect();
+    let is_one_line = json::text(value).is_some_and(|text| !text.trim().contains('\n') && !text.contains("```"));
+    if !line.is_empty() && is_one_line {
+        line.push(Span::text(" "));
+        line.extend(mrkdwn::spans(value, syntax, document));
+        return document.line(line);
+    }
+    if !line.is_empty() && json::is_blank(value) {
+        line.push(Span::text(" –"));
+    }
+    document.line(line);
+    mrkdwn::add(value, syntax, document);
+}

@@ -1,0 +1,308 @@
+//! The content of a message, independent of the format that it came from.
+
+use std::borrow::Cow;
+
+use crate::{MAX_MENTIONS, Options};
+
+/// How many times the size of a message its source may have. Entities and markup shrink, but not by more than this.
+const SOURCE_FACTOR: usize = 8;
+/// The longest `username` that is shown, in characters.
+const MAX_LABEL_CHARS: usize = 64;
+
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
+pub(crate) struct Style {
+    pub(crate) bold: bool,
+    pub(crate) italic: bool,
+    pub(crate) strike: bool,
+}
+
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(crate) enum Role {
+    Text,
+    Code,
+    /// A link, with a URL that is safe to write into Markdown.
+    Link(String),
+}
+
+/// Literal text in one style.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(crate) struct Span {
+    pub(crate) text: String,
+    pub(crate) style: Style,
+    pub(crate) role: Role,
+}
+
+impl Span {
+    pub(crate) fn text(text: &str) -> Self {
+        Self { text: clean(text).replace('\n', " ").replace('\t', "    "), style: Style::default(), role: Role::Text }
+    }
+
+    pub(crate) fn code(text: &str) -> Self {
+        Self { role: Role::Code, ..Self::text(text) }
+    }
+
+    /// Returns a link, or only its label if the URL is not allowed.
+    pub(crate) fn link(label: &str, url: &str) -> Self {
+        Self::text(if label.trim().is_empty() { url.trim() } else { label }).linked(url)
+    }
+
+    pub(crate) fn linked(self, url: &str) -> Self {
+        match safe_url(url) {
+            Some(url) => Self { role: Role::Link(url), ..self },
+            None => self,
+        }
+    }
+
+    pub(crate) fn bold(mut self) -> Self {
+        self.style.bold = true;
+        self
+    }
+
+    pub(crate) fn italic(mut self) -> Self {
+        self.style.italic = true;
+        self
+    }
+}
+
+#[derive(Debug)]
+pub(crate) enum Line {
+    /// Text after the Markdown for a quote or a list item, if any.
+    Text {
+        prefix: String,
+        spans: Vec<Span>,
+    },
+    Code {
+        language: String,
+        text: String,
+    },
+    /// The cells of a table row.
+    Row(Vec<Vec<Span>>),
+    /// Markdown without content: a horizontal rule, or the line below a table's header.
+    Rule(String),
+    /// The end of a paragraph.
+    Blank,
+}
+
+pub(crate) struct Document<'a> {
+    pub(crate) options: Options<'a>,
+    pub(crate) lines: Vec<Line>,
+    pub(crate) truncated: bool,
+    /// Whether `@channel` in ordinary text is a mention, as `<!channel>` always is.
+    pub(crate) links_names: bool,
+    pub(crate) mentions_everyone: bool,
+    pub(crate) mentioned: Vec<String>,
+    /// An emoji to put before the next line.
+    pub(crate) marker: Option<&'static str>,
+    /// A lower bound of the size of the text, in bytes.
+    size: usize,
+    /// The number of lines up to and including the last footer.
+    footer_end: usize,
+}
+
+impl<'a> Document<'a> {
+    pub(crate) fn new(options: Options<'a>) -> Self {
+        Self {
+            options,
+            lines: Vec::new(),
+            truncated: false,
+            links_names: true,
+            mentions_everyone: false,
+            mentioned: Vec::new(),
+            marker: None,
+            size: 0,
+            footer_end: 0,
+        }
+    }
+
+    pub(crate) fn is_empty(&self) -> bool {
+        self.lines.is_empty()
+    }
+
+    /// Grows with every line that is added or left out, so that a caller can see whether a part had content.
+    pub(crate) fn size(&self) -> usize {
+        self.size
+    }
+
+    pub(crate) fn max_source_bytes(&self) -> usize {
+        self.options.max_bytes.saturating_mul(SOURCE_FACTOR)
+    }
+
+    /// Returns the part of a text that can matter, without control characters.
+    pub(crate) fn source<'t>(&mut self, text: &'t str) -> Cow<'t, str> {
+        let end = text.floor_char_boundary(self.max_source_bytes());
+        self.truncated |= end < text.len();
+        clean(&text[..end])
+    }
+
+    pub(crate) fn push(&mut self, line: Line) {
+        let length = |spans: &[Span]| spans.iter().map(|span| span.text.trim().len()).sum::<usize>();
+        let size = match &line {
+            Line::Text { spans, .. } => length(spans),
+            Line::Code { text, .. } | Line::Rule(text) => text.len(),
+            Line::Row(cells) => cells.iter().map(|cell| length(cell) + 1).sum(),
+            Line::Blank => 0,
+        };
+        if let Some(marker) = self.marker.take() {
+            self.line(vec![Span::text(marker)]);
+        }
+        if self.size > self.options.max_bytes {
+            self.truncated = true;
+        } else {
+            self.lines.push(line);
+        }
+        self.size += size;
+    }
+
+    /// Adds a line, unless it is blank.
+    pub(crate) fn line(&mut self, spans: Vec<Span>) {
+        self.prefixed_line("", spans);
+    }
+
+    pub(crate) fn prefixed_line(&mut self, prefix: &str, mut spans: Vec<Span>) {
+        if is_blank(&spans) {
+            return;
+        }
+        if let Some(marker) = self.marker.take_if(|_| prefix.is_empty()) {
+            spans.splice(..0, [Span::text(marker), Span::text(" ")]);
+        }
+        self.push(Line::Text { prefix: prefix.to_owned(), spans });
+    }
+
+    /// Adds literal text, which may have several lines.
+    pub(crate) fn literal(&mut self, text: &str) {
+        for line in self.source(text).lines() {
+            self.line(vec![Span::text(line)]);
+        }
+    }
+
+    pub(crate) fn code(&mut self, language: &str, text: &str) {
+        let text = self.source(text);
+        let text = text.trim_start_matches('\n').trim_end();
+        if !text.is_empty() {
+            self.push(Line::Code { language: language.to_owned(), text: text.to_owned() });
+        }
+    }
+
+    /// Adds a line of secondary details, which the sender's label may join.
+    pub(crate) fn footer(&mut self, parts: Vec<Vec<Span>>) {
+        let spans = joined(parts);
+        if !spans.is_empty() {
+            self.line(spans);
+            self.footer_end = self.lines.len();
+        }
+    }
+
+    pub(crate) fn end_paragraph(&mut self) {
+        if !matches!(self.lines.last(), None | Some(Line::Blank)) {
+            self.lines.push(Line::Blank);
+        }
+    }
+
+    /// Names the sending tool after the content. At the start, the name could pass for the author of the message.
+    pub(crate) fn sender_label(&mut self, username: &str) {
+        if self.is_empty() {
+            return;
+        }
+        let name: String = username.trim().chars().take(MAX_LABEL_CHARS).collect();
+        let label = Span::text(&format!("via {name}")).italic();
+        self.lines.pop_if(|line| matches!(line, Line::Blank));
+        let ends_with_footer = self.footer_end == self.lines.len();
+        match self.lines.last_mut() {
+            Some(Line::Text { spans, .. }) if ends_with_footer => spans.extend([Span::text(" · "), label]),
+            Some(Line::Row(_)) => {
+                self.end_paragraph();
+                self.line(vec![label]);
+            }
+            _ => self.line(vec![label]),
+        }
+    }
+
+    /// Records a mention of the whole room, and returns its text.
+    pub(crate) fn everyone(&mut self, word: &str) -> Span {
+        self.mentions_everyone |= self.options.mentions;
+        Span::text(&format!("@{word}"))
+    }
+
+    /// Records a mention of a user, and returns its text.
+    pub(crate) fn user(&mut self, id: &str, label: &str) -> Span {
+        let is_new = self.mentioned.len() < MAX_MENTIONS && !self.mentioned.iter().any(|other| other == id);
+        if self.options.mentions && is_new && !id.is_empty() {
+            self.mentioned.push(id.to_owned());
+        }
+        reference('@', self.options.names.and_then(|names| names.user(id)), label, id)
+    }
+
+    pub(crate) fn channel(&self, id: &str, label: &str) -> Span {
+        reference('#', self.options.names.and_then(|names| names.channel(id)), label, id)
+    }
+}
+
+fn reference(sign: char, name: Option<String>, label: &str, id: &str) -> Span {
+    let name = name.as_deref().unwrap_or(if label.is_empty() { id } else { label });
+    Span::text(&format!("{sign}{}", name.trim_start_matches(sign)))
+}
+
+pub(crate) fn is_blank(spans: &[Span]) -> bool {
+    spans.iter().all(|span| span.text.trim().is_empty())
+}
+
+/// Joins the parts that are not blank into one line.
+pub(crate) fn joined(parts: impl IntoIterator<Item = Vec<Span>>) -> Vec<Span> {
+    let mut line = Vec::new();
+    for part in parts.into_iter().filter(|part| !is_blank(part)) {
+        if !line.is_empty() {
+            line.push(Span::text(" · "));
+        }
+        line.extend(part);
+    }
+    line
+}
+
+/// Normalises line breaks, and removes terminal colours, control characters and changes of the writing direction.
+fn clean(text: &str) -> Cow<'_, str> {
+    let is_unwanted = |c: char| {
+        (c.is_control() && !matches!(c, '\n' | '\t'))
+            || matches!(c, '\u{2028}'..='\u{202e}' | '\u{2066}'..='\u{2069}' | '\u{feff}')
+    };
+    if !text.contains(is_unwanted) {
+        return Cow::Borrowed(text);
+    }
+    let mut output = String::with_capacity(text.len());
+    let mut chars = text.chars().peekable();
+    while let Some(c) = chars.next() {
+        match c {
+            '\r' if chars.peek() == Some(&'\n') => {}
+            '\r' | '\u{2028}' | '\u{2029}' => output.push('\n'),
+            '\u{1b}' if chars.next_if_eq(&'[').is_some() => {
+                while chars.next_if(|c| c.is_ascii_digit() || *c == ';').is_some() {}
+                chars.next_if(char::is_ascii_alphabetic);
+            }
+            c if is_unwanted(c) => {}
+            c => output.push(c),
+        }
+    }
+    Cow::Owned(output)
+}
+
+/// Returns the length of the scheme that the text starts with, if links may have that scheme.
+pub(crate) fn scheme_length(text: &str) -> Option<usize> {
+    let has = |scheme: &&str| text.get(..scheme.len()).is_some_and(|start| start.eq_ignore_ascii_case(scheme));
+    ["https://", "http://", "mailto:"].into_iter().find(has).map(str::len)
+}
+
+/// Returns an `http`, `https` or `mailto` URL, with the characters encoded that would end it in Markdown.
+pub(crate) fn safe_url(url: &str) -> Option<String> {
+    let url = url.trim();
+    if scheme_length(url)? == url.len() {
+        return None;
+    }
+    let mut output = String::with_capacity(url.len());
+    for c in clean(url).chars() {
+        if c.is_whitespace() || "()<>\"`|\\".contains(c) {
+            output.extend(c.encode_utf8(&mut [0; 4]).bytes().map(percent_encoding::percent_encode_byte));
+        } else {
+            output.push(c);
+        }
+    }
+    Some(output)
+}

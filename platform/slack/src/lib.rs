@@ -1,0 +1,199 @@
+//! Converts the body of a webhook request into the text of one message.
+//!
+//! The body may be in the format of Slack, Mattermost, Alertmanager or GitHub. Any other JSON becomes a code block,
+//! because a refusal would lose an alert. `body` decodes the request, one module per format fills a `Document`, and
+//! `markdown` writes it. Time and memory are linear in the size of the body.
+
+mod alertmanager;
+mod attachments;
+mod blocks;
+mod body;
+mod document;
+mod emoji;
+mod escape;
+mod github;
+mod inline;
+mod json;
+mod markdown;
+mod mrkdwn;
+mod rich_text;
+
+use serde_json::Value;
+
+use crate::document::Document;
+use crate::mrkdwn::Syntax;
+
+/// The most users that one message can mention.
+pub const MAX_MENTIONS: usize = 50;
+
+/// Resolves the ids in `<@U1>` and `<#C1>`.
+pub trait Names {
+    /// Returns the name of a user, if it is known.
+    fn user(&self, id: &str) -> Option<String>;
+    /// Returns the name of a channel, if it is known.
+    fn channel(&self, id: &str) -> Option<String>;
+}
+
+/// How to convert a body.
+#[derive(Clone, Copy)]
+pub struct Options<'a> {
+    /// The maximum length of the text, in bytes.
+    pub max_bytes: usize,
+    /// The request's `X-GitHub-Event` header. Without it, the event is inferred from the body.
+    pub github_event: Option<&'a str>,
+    /// Whether a body that is not a JSON object is the text itself, as in the response to a slash command.
+    pub plain_text: bool,
+    /// Whether to report mentions. The text shows them in either case, but text by itself notifies no user.
+    pub mentions: bool,
+    /// Resolves users and channels. Without it, the text shows the sender's label or the id.
+    pub names: Option<&'a dyn Names>,
+}
+
+impl Default for Options<'_> {
+    fn default() -> Self {
+        Self { max_bytes: 16_384, github_event: None, plain_text: false, mentions: false, names: None }
+    }
+}
+
+/// A converted body.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub struct Message {
+    /// The text, in Hansard's Markdown. It has at most [`Options::max_bytes`].
+    pub text: String,
+    /// Whether content was left out. The text then ends with a note that says so.
+    pub truncated: bool,
+    /// Whether the body is in no known format, so that the text shows it as a code block.
+    pub raw: bool,
+    /// The `channel` field.
+    pub channel: Option<String>,
+    /// The `ts` field, which names the message to update.
+    pub ts: Option<String>,
+    /// The `thread_ts` field, which names the message to reply to.
+    pub thread_ts: Option<String>,
+    /// The `response_type` field of a response to a slash command.
+    pub response_type: Option<String>,
+    /// The `token` field. It is never part of the text.
+    pub token: Option<String>,
+    /// Whether the body mentions the whole room. Always false without [`Options::mentions`].
+    pub mentions_everyone: bool,
+    /// The distinct ids of the first [`MAX_MENTIONS`] mentioned users. Always empty without [`Options::mentions`].
+    pub mentioned: Vec<String>,
+}
+
+/// Why a body cannot become a message.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
+pub enum Error {
+    /// The body has nothing to show.
+    #[error(r#"the body has nothing to post; send JSON with text, attachments or blocks, such as {{"text":"Hello"}}"#)]
+    Empty,
+    /// The body is neither JSON nor a form.
+    #[error(r#"the body is not valid JSON; send JSON such as {{"text":"Hello"}}, or a form with JSON in `payload`"#)]
+    Unreadable,
+}
+
+impl Error {
+    /// Returns Slack's code for this error, which some senders recognise.
+    pub fn code(self) -> &'static str {
+        match self {
+            Self::Empty => "no_text",
+            Self::Unreadable => "invalid_payload",
+        }
+    }
+}
+
+/// The top-level fields of a body or a query string.
+pub struct Arguments(Value);
+
+impl Arguments {
+    /// Returns a field, unless it is blank or is not a string, number or boolean.
+    pub fn get(&self, name: &str) -> Option<String> {
+        field(&self.0, name)
+    }
+}
+
+/// Reads the fields of a request that need not contain a message. An unreadable body has none.
+pub fn arguments(body: &[u8]) -> Arguments {
+    Arguments(body::decode(body, false).map(|body| body.value).unwrap_or_default())
+}
+
+/// Converts a request body. The format is inferred from the content, as senders often state the wrong content type.
+pub fn parse(body: &[u8], options: &Options<'_>) -> Result<Message, Error> {
+    let body = body::decode(body, options.plain_text)?;
+    let mut document = Document::new(*options);
+    document.truncated = body.truncated;
+    message(&body.value, document)
+}
+
+/// Converts a body that is already parsed, such as a message from a Slack export.
+pub fn convert(body: &Value, options: &Options<'_>) -> Result<Message, Error> {
+    message(body, Document::new(*options))
+}
+
+fn message(body: &Value, mut document: Document<'_>) -> Result<Message, Error> {
+    // Slack's format comes first, because Gitea sends GitHub's headers with it.
+    slack(body, &mut document);
+    if document.is_empty() {
+        alertmanager::convert(body, &mut document);
+    }
+    if document.is_empty() {
+        github::convert(body, &mut document);
+    }
+    let raw = document.is_empty();
+    if raw {
+        if !has_content(body) {
+            return Err(Error::Empty);
+        }
+        json::show(body, &mut document);
+    }
+    let (text, truncated) = markdown::write(&document);
+    Ok(Message {
+        text,
+        truncated,
+        raw,
+        channel: field(body, "channel"),
+        ts: field(body, "ts"),
+        thread_ts: field(body, "thread_ts"),
+        response_type: field(body, "response_type"),
+        token: field(body, "token"),
+        mentions_everyone: document.mentions_everyone,
+        mentioned: document.mentioned,
+    })
+}
+
+fn field(body: &Value, name: &str) -> Option<String> {
+    json::text(&body[name]).map(|text| text.trim().to_owned())
+}
+
+/// Converts a body in the format of Slack or Mattermost. Adds nothing if the body has another format.
+fn slack(body: &Value, document: &mut Document<'_>) {
+    document.links_names = !json::is_false(&body["link_names"]);
+    let is_complete = blocks::convert(&body["blocks"], document);
+    // Next to blocks, `text` only summarises them for notifications.
+    let needs_text = document.is_empty() || !is_complete;
+    if attachments::is_implied(body) {
+        attachments::convert(body, document);
+    } else {
+        if needs_text {
+            let syntax = if json::is_false(&body["mrkdwn"]) { Syntax::Links } else { Syntax::Either };
+            mrkdwn::add(&body["text"], syntax, document);
+            mrkdwn::add(&body["markdown_text"], Syntax::Markdown, document);
+        }
+        for (index, attachment) in json::items(&body["attachments"]).iter().enumerate() {
+            if index > 0 {
+                document.end_paragraph();
+            }
+            attachments::convert(attachment, document);
+        }
+    }
+    if let Some(username) = json::text(&body["username"]) {
+        document.sender_label(&username);
+    }
+}
+
+/// Whether a body says anything beyond where and how to post it.
+fn has_content(body: &Value) -> bool {
+    match body {
+        Value::Object(fields) => fields.iter().any(|(name, value)| !json::is_option(name) && !json::is_blank(value)),
+        other => !json::is_blank(other),
+    }
+}

@@ -1,0 +1,30 @@
+//! Tests the conversion through the public API, with bodies written after each sender's format.
+
+mod adapters;
+mod bodies;
+mod layout;
+mod limits;
+mod text;
+
+use hansard_slack::{Message, Options, parse};
+use serde_json::{Value, json};
+
+fn message(body: impl AsRef<[u8]>) -> Message {
+    parse(body.as_ref(), &Options::default()).expect("the body is accepted")
+}
+
+/// Shows the invisible characters that disable (`°`) and enable (`¦`) a mark.
+fn visible(text: &str) -> String {
+    text.replace('\u{34f}', "°").replace('\u{2060}', "¦")
+}
+
+fn render(body: Value) -> String {
+    visible(&message(body.to_string()).text)
+}
+
+/// Checks the Markdown for each value of the `text` field.
+fn assert_texts(cases: &[(&str, &str)]) {
+    for (source, expected) in cases {
+        assert_eq!(render(json!({ "text": source })), *expected, "for {source:?}");
+    }
+}

@@ -1,0 +1,142 @@
+use hansard_slack::{MAX_MENTIONS, Names, Options, convert};
+use serde_json::json;
+
+use crate::{assert_texts, render};
+
+#[test]
+fn mrkdwn_styles_become_markdown() {
+    assert_texts(&[
+        ("*up* _slow_ ~down~ `df -h`", "**up** _slow_ ~~down~~ `df -h`"),
+        ("*very _slow_*", "**very** **_slow_**"),
+        ("_*both*_", "**_both_**"),
+        ("*see <https://example.com|this>*", "**see** [**this**](https://example.com)"),
+        ("&gt; quoted\nplain", "> quoted\nplain"),
+        (">>>one\ntwo", "> one\n> two"),
+        ("- one\n- *two*", "- one\n- **two**"),
+        (":warning:*hot*", "⚠\u{fe0f}¦**hot**"),
+    ]);
+}
+
+#[test]
+fn ordinary_text_is_unchanged() {
+    let texts = [
+        "load_avg_5 in *.log",
+        "2*3*4 and __init__.py",
+        "*/5 * * * * ~/bin/run",
+        "<firing> <b> a < b > c & d &quot;",
+        "at 10:100:30 on aa:ab:cd:ef, :no_such_emoji:",
+        "https://example.com/_a_/?q=(*b*)&c=:x:",
+        r"\\server\share\_new",
+    ];
+    assert_texts(&texts.map(|text| (text, text)));
+}
+
+#[test]
+fn code_keeps_its_content() {
+    assert_texts(&[
+        ("`*a* &lt;b&gt; :x:`", "`*a* <b> :x:`"),
+        ("log: ```*a*\n  <!here>``` done", "log:\n```\n*a*\n  <!here>\n```\ndone"),
+        ("```error\nat main```", "```\nerror\nat main\n```"),
+        ("```json\n{}\n```", "```json\n{}\n```"),
+        ("```\nnever closed", "```\nnever closed\n```"),
+        ("``a ` b``", "`` a ` b ``"),
+    ]);
+}
+
+#[test]
+fn links_are_converted_in_both_spellings() {
+    assert_texts(&[
+        ("<https://example.com/?a=1&amp;b=2|one>", "[one](https://example.com/?a=1&b=2)"),
+        ("<https://example.com/a | two >", "[two](https://example.com/a)"),
+        ("<https://example.com/a> next", "https://example.com/a next"),
+        ("<https://example.com/a (b)|[P1] c>", "[[P1] c](https://example.com/a%20%28b%29)"),
+        ("<https://example.com|a](b>", "[a)(b](https://example.com)"),
+        ("<mailto:ops@example.com|ops>", "[ops](mailto:ops@example.com)"),
+        ("Down!<https://example.com|x>", "Down!¦[x](https://example.com)"),
+        ("*a* <https://a.example|b> [c](https://c.example)", "**a** [b](https://a.example) [c](https://c.example)"),
+    ]);
+}
+
+#[test]
+fn other_schemes_are_not_linked() {
+    assert_texts(&[("<javascript:run()|x>", "<javascript:run()|x>"), ("[x](file:///a)", "[x]°(file:///a)")]);
+    let attachment = json!({ "title": "a", "title_link": "data:,b", "actions": [{ "text": "c", "url": "ftp://d" }] });
+    assert_eq!(render(json!({ "attachments": [attachment] })), "**a**");
+}
+
+#[test]
+fn markdown_is_recognised_by_its_own_markup() {
+    assert_texts(&[
+        ("Copy\r\n**finished** in *two* steps", "Copy\n**finished** in _two_ steps"),
+        ("**finished** in *two* steps &amp; more", "**finished** in **two** steps & more"),
+        ("#### Results\n---\n~~old~~ ~5~ \\*a\\*", "**Results**\n---\n~~old~~ ~5~ °*a*"),
+        ("`**` *bold*", "`**` **bold**"),
+        ("| a | b |\n|:--|--:|\n| *1* | x\\|y |\nend", "| a | b |\n|:--|--:|\n| _1_ | x\\|y |\n\nend"),
+    ]);
+}
+
+#[test]
+fn literal_markup_is_disabled() {
+    let cases = [
+        ("*a* _b_ ~~c~~ `d`", "°*a* °_b_ °~~c~~ °`d`"),
+        ("*** ALERT ***", "°*** ALERT ***"),
+        ("*a\nb*", "°*a\nb*"),
+        ("[a](https://example.com)", "[a]°(https://example.com)"),
+        ("# Title\n> a\n- b\n1. c\n---\n```", "°# Title\n°> a\n°- b\n°1. c\n°---\n°```"),
+        ("a\tb\nc\td", "a    b\nc    d"),
+    ];
+    for (source, expected) in cases {
+        assert_eq!(render(json!({ "text": source, "mrkdwn": false })), expected);
+    }
+}
+
+#[test]
+fn terminal_colours_and_controls_are_removed() {
+    assert_texts(&[("\u{1b}[1;31mFAIL\u{1b}[0m\0 \u{202e}txt\u{91}", "FAIL txt")]);
+}
+
+#[test]
+fn short_codes_become_emoji() {
+    assert_texts(&[(":fire::rotating_light: :red_circle: :tada:", "🔥🚨 🔴 🎉"), (":wave::skin-tone-4:", "👋🏽")]);
+}
+
+#[test]
+fn mentions_are_reported_only_if_allowed() {
+    let body = json!({ "text": "<!here|here> <@U1> <@U2|bo> <@U1> `<@U3>` <#C1|ops> <!subteam^S1|@dba>" });
+    let denied = convert(&body, &Options::default()).unwrap();
+    assert_eq!(denied.text, "@here @U1 @bo @U1 `<@U3>` #ops @dba");
+    assert!(!denied.mentions_everyone && denied.mentioned.is_empty());
+    let options = Options { mentions: true, ..Options::default() };
+    let allowed = convert(&body, &options).unwrap();
+    assert!(allowed.mentions_everyone);
+    assert_eq!(allowed.mentioned, ["U1", "U2"]);
+
+    let many: String = (0..200).map(|number| format!("<@U{number}> ")).collect();
+    assert_eq!(convert(&json!({ "text": many }), &options).unwrap().mentioned.len(), MAX_MENTIONS);
+}
+
+#[test]
+fn bare_word_mentions_everyone_unless_link_names_is_off() {
+    let options = Options { mentions: true, ..Options::default() };
+    let mentions = |body| convert(&body, &options).unwrap().mentions_everyone;
+    assert!(mentions(json!({ "text": "@channel: disk full" })));
+    assert!(mentions(json!({ "text": "look, @here.", "link_names": "1" })));
+    assert!(!mentions(json!({ "text": "@channel", "link_names": 0 })));
+    assert!(!mentions(json!({ "text": "ops@here.example @allison @here/maps `@all`" })));
+}
+
+#[test]
+fn caller_resolves_names() {
+    struct Directory;
+    impl Names for Directory {
+        fn user(&self, id: &str) -> Option<String> {
+            (id == "U1").then(|| "Ann Lee".to_owned())
+        }
+        fn channel(&self, _: &str) -> Option<String> {
+            Some("general".to_owned())
+        }
+    }
+    let options = Options { names: Some(&Directory), ..Options::default() };
+    let message = convert(&json!({ "text": "<@U1|old> <@U2> in <#C1>" }), &options).unwrap();
+    assert_eq!(message.text, "@Ann Lee @U2 in #general");
+}
