@@ -103,6 +103,8 @@ pub fn check(level: u64, actor: PersonId, action: &Action, content: &Content) ->
             | Action::Remind { .. }
             | Action::EndReminding { .. }
             | Action::SettleScheduled { .. }
+            | Action::ClaimHook { .. }
+            | Action::SettleHook { .. }
     );
     if actor == PersonId::SYSTEM || is_internal {
         return Err(Refusal::NotAllowed);

@@ -3,9 +3,12 @@
 mod content_rules;
 mod evictions;
 mod file_rules;
+mod hook_targets;
+mod outbound;
 mod screen;
 mod text;
 
 pub use evictions::{RoomMember, can_discover_public_room, members_to_evict};
+pub use outbound::{Outbound, hook_target};
 pub use screen::{Screen, ScreenMatch};
 pub use text::{Draft, TextError, write};

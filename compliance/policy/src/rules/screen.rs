@@ -81,6 +81,7 @@ impl Screen {
                 | Action::React { .. }
                 | Action::RedactMessage { .. }
                 | Action::Remove { .. }
+                | Action::AddHook { .. }
         )
     }
 
@@ -90,16 +91,24 @@ impl Screen {
         Self::applies_to(action)
             && !matches!(
                 action,
-                Action::React { .. } | Action::LogProfile { .. } | Action::RedactMessage { .. } | Action::Remove { .. }
+                Action::React { .. }
+                    | Action::LogProfile { .. }
+                    | Action::RedactMessage { .. }
+                    | Action::Remove { .. }
+                    | Action::AddHook { .. }
             )
     }
 
     /// Whether an action's text may be read by users who are not in the room now. For example, later members see room
-    /// names and topics.
+    /// names, topics and the words of slash commands.
     pub fn has_open_audience(action: &Action) -> bool {
         matches!(
             action,
-            Action::CreateRoom { .. } | Action::SetTopic { .. } | Action::Rename { .. } | Action::LogProfile { .. }
+            Action::CreateRoom { .. }
+                | Action::SetTopic { .. }
+                | Action::Rename { .. }
+                | Action::LogProfile { .. }
+                | Action::AddHook { .. }
         )
     }
 

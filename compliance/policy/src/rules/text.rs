@@ -10,7 +10,7 @@ use serde::Deserialize;
 use toml::Spanned;
 
 use super::content_rules::{self, Reviews, Texts};
-use super::file_rules;
+use super::{file_rules, hook_targets};
 
 /// The name that matches all users, in any zone.
 const EVERYBODY: &str = "everybody";
@@ -40,6 +40,8 @@ struct File {
     content: Vec<Texts>,
     #[serde(default)]
     review: Vec<Reviews>,
+    #[serde(default)]
+    webhook_targets: Vec<hook_targets::Entry>,
 }
 
 #[derive(Debug, Default, Deserialize)]
@@ -113,8 +115,19 @@ impl Draft {
         group: impl Fn(&str) -> Option<GroupId>,
         person: impl Fn(&str) -> Option<PersonId>,
     ) -> Result<Policy, TextError> {
-        let File { common_rooms, outside_talks_to, approval, segments, wall, contacts, open, files, content, review } =
-            &self.file;
+        let File {
+            common_rooms,
+            outside_talks_to,
+            approval,
+            segments,
+            wall,
+            contacts,
+            open,
+            files,
+            content,
+            review,
+            webhook_targets,
+        } = &self.file;
         if let Some(taken) = segments.keys().find(|name| *name == EVERYBODY || Zone::named(name).is_some()) {
             let start = self.text.find(&format!("segments.{taken}")).unwrap_or(0);
             return Err(at(&self.text, start, "this name is reserved for a zone or for `everybody`"));
@@ -152,11 +165,14 @@ impl Draft {
         chapters.files = file_rules::rules(self, files)?;
         chapters.content = content.iter().map(|texts| self.content_rule(texts)).collect::<Result<_, _>>()?;
         chapters.shares = review.iter().map(|share| self.share(share)).collect::<Result<_, _>>()?;
+        chapters.hook_targets = hook_targets::targets(self, webhook_targets)?;
         chapters.approvers = self.side(&approval.by)?;
         let room = |text: &str| text.parse::<RoomId>().ok();
         chapters.common_rooms =
             self.resolve_all(common_rooms, &room, "invalid room id; `hansard room list` shows the ids")?;
-        Policy::new(chapters).map_err(|error| at(&self.text, 0, &error.to_string()))
+        // Validate the activated form, which can be longer, so that it also fits within the size limit.
+        chapters.contacts_in_rooms = true;
+        Policy::new(chapters).map(|policy| policy.as_written()).map_err(|error| at(&self.text, 0, &error.to_string()))
     }
 
     fn resolve_all<T>(
@@ -258,6 +274,9 @@ pub fn write(policy: &Policy, group: impl Fn(GroupId) -> String, person: impl Fn
     }
     for share in shares {
         line(format_args!("{}", content_rules::share(share, names)));
+    }
+    for target in &policy.spec().hook_targets {
+        line(format_args!("{}", hook_targets::section(target)));
     }
     file_rules::write(files, names, &mut out);
     out

@@ -196,6 +196,7 @@ impl MetaAction {
     pub fn min_level(&self) -> u64 {
         match self {
             Self::Account(action) => action.min_level(),
+            Self::Policy(PolicyAction::Propose(policy)) => policy.min_level(),
             Self::Policy(_) | Self::Throttle(_) => ACCOUNTS,
             Self::SetReplicas { .. } => OFFICES,
             Self::Failover(_) => OFFICES,

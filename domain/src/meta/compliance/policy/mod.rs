@@ -18,6 +18,7 @@ mod tests;
 pub use crate::meta::command::policy::PolicyAction;
 pub use crate::meta::model::policy::content::{ContentAction, ContentRule, ReviewShare};
 pub use crate::meta::model::policy::files::{FileRule, is_type_pattern};
+pub use crate::meta::model::policy::hook_targets::{HookTarget, HostPattern};
 pub use crate::meta::model::policy::rules::{Effect, Rule};
 pub use crate::meta::model::policy::segments::{Segments, Zone};
 pub use crate::meta::model::policy::{Policy, PolicyError, PolicySpec, Segment, Verdict};
@@ -73,6 +74,9 @@ pub(in crate::meta) fn apply(
 
 /// Stores a proposed policy, and creates the approval request that activates it.
 fn propose(cx: &mut Cx<'_, '_>, policy: &Policy) -> Checked {
+    if cx.level < policy.min_level() {
+        return Ok(Err(Refusal::LevelTooLow));
+    }
     let mut head = rows::head(cx.stage)?;
     let version = head.last + 1;
     if let Err(refusal) = submit(cx, ApprovalAction::ActivatePolicy { version })? {

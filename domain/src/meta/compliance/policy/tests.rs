@@ -5,6 +5,7 @@ use super::read::{affected_users, contact, contact_requests, contacts, is_open, 
 use crate::base::ids::{ClusterId, GroupId, PersonId, RequestId, ShardId};
 use crate::base::refusal::Refusal;
 use crate::crypto::envelope::Salt;
+use crate::level::HOOKS;
 use crate::lookup::record::record;
 use crate::meta::command::account::AccountAction;
 use crate::meta::command::policy::PolicyAction;
@@ -14,6 +15,7 @@ use crate::meta::model::approval::ApprovalAction;
 use crate::meta::model::attributes::{Attribute, Attributes};
 use crate::meta::model::credential::{CredentialKind, id_of_hash};
 use crate::meta::model::placement::NodeInfo;
+use crate::meta::model::policy::hook_targets::HookTarget;
 use crate::meta::model::policy::rules::{Effect, Rule};
 use crate::meta::model::policy::segments::{Segments, Zone};
 use crate::meta::model::policy::{Policy, PolicySpec, Segment};
@@ -161,6 +163,16 @@ fn approved_barrier_follows_current_group_membership() {
     assert_eq!(world.run(OLGA, OPERATE, end), Err(Refusal::GroupInBook), "the barrier refers to the group");
     let again = MetaAction::Account(AccountAction::RequestApproval(ApprovalAction::ActivatePolicy { version: 1 }));
     assert_eq!(world.run(OLGA, OPERATE, again), Err(Refusal::InvalidAction), "versions only grow");
+}
+
+#[test]
+fn policy_with_webhook_targets_is_refused_below_their_level() {
+    let host = "example.com".parse().expect("a host");
+    let hook_targets = vec![HookTarget { host, port: None, networks: vec![], allow_http: false, internal: false }];
+    let policy = Policy::new(PolicySpec { hook_targets, ..PolicySpec::default() }).expect("a policy");
+    let propose = PolicyAction::Propose(Box::new(policy));
+    assert_eq!(MetaAction::Policy(propose.clone()).min_level(), HOOKS, "earlier releases cannot decode it");
+    assert_eq!(World::new().run_policy_action(OLGA, OPERATE, propose), Err(Refusal::LevelTooLow));
 }
 
 #[test]

@@ -2,22 +2,28 @@
 
 pub(in crate::meta) mod content;
 pub(in crate::meta) mod files;
+pub(in crate::meta) mod hook_targets;
 pub(in crate::meta) mod rules;
 pub(in crate::meta) mod segments;
 
 use crate::base::ids::{GroupId, PersonId, RoomId};
 use crate::base::wire::{CodecError, Reader, Write};
+use crate::level::{ACCOUNTS, HOOKS};
 use crate::limits::{
-    MAX_COMMON_ROOMS, MAX_CONTENT_RULES, MAX_POLICY_BYTES, MAX_POLICY_GROUPS, MAX_POLICY_PEOPLE, MAX_POLICY_RULES,
-    MAX_RULE_NAME_BYTES, MAX_RULE_NOTE_BYTES, MAX_SAMPLING_RULES, MAX_SEGMENTS,
+    MAX_COMMON_ROOMS, MAX_CONTENT_RULES, MAX_HOOK_TARGETS, MAX_POLICY_BYTES, MAX_POLICY_GROUPS, MAX_POLICY_PEOPLE,
+    MAX_POLICY_RULES, MAX_RULE_NAME_BYTES, MAX_RULE_NOTE_BYTES, MAX_SAMPLING_RULES, MAX_SEGMENTS,
 };
 use crate::rules::meeting::Meeting;
 use content::{ContentAction, ContentRule, ReviewShare};
 use files::FileRule;
+use hook_targets::HookTarget;
 use rules::{Effect, Rule, RuleIndex, place};
 use segments::{Segments, Zone};
 
 const VERSION: u8 = 1;
+/// The flags that follow the review shares. The byte is omitted if none is set.
+const CONTACTS_IN_ROOMS: u8 = 1;
+const HAS_HOOK_TARGETS: u8 = 2;
 
 /// A named set of groups and users.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
@@ -51,6 +57,8 @@ pub struct PolicySpec {
     /// Whether users who need a contact to communicate also need one to share a room. It is set on every policy
     /// activated since feature level 3.
     pub contacts_in_rooms: bool,
+    /// The servers to which webhooks may send messages. At most 200. Requires feature level 4.
+    pub hook_targets: Vec<HookTarget>,
 }
 
 /// A validated policy, with indexes for evaluating it.
@@ -93,6 +101,8 @@ pub enum PolicyError {
     Content,
     #[error("a rule has an empty side or refers to an undefined segment")]
     Side,
+    #[error("a webhook target has an invalid host or port, lists too many networks, or is listed twice")]
+    HookTarget,
 }
 
 impl Policy {
@@ -110,6 +120,7 @@ impl Policy {
             ("common rooms", common_rooms.len(), MAX_COMMON_ROOMS),
             ("content rules", content.len(), MAX_CONTENT_RULES),
             ("review shares", shares.len(), MAX_SAMPLING_RULES),
+            ("webhook targets", spec.hook_targets.len(), MAX_HOOK_TARGETS),
         ] {
             if found > limit {
                 return Err(PolicyError::TooMany(what, limit));
@@ -133,6 +144,9 @@ impl Policy {
         }
         if !spec.files.iter().all(|rule| rule.is_valid(segments.len())) {
             return Err(PolicyError::Files);
+        }
+        if !hook_targets::are_valid(&spec.hook_targets) {
+            return Err(PolicyError::HookTarget);
         }
         let (of_group, of_person) = (index(segments, |it| &it.groups), index(segments, |it| &it.people));
         let policy = Self { of_group, of_person, sides: RuleIndex::new(rules), spec };
@@ -221,6 +235,11 @@ impl Policy {
         self.spec.common_rooms.contains(&room)
     }
 
+    /// Returns the lowest feature level at which the policy can be proposed.
+    pub fn min_level(&self) -> u64 {
+        if self.spec.hook_targets.is_empty() { ACCOUNTS } else { HOOKS }
+    }
+
     pub fn encode(&self) -> Vec<u8> {
         let PolicySpec {
             segments,
@@ -232,6 +251,7 @@ impl Policy {
             content,
             shares,
             contacts_in_rooms,
+            hook_targets,
         } = &self.spec;
         let mut out = vec![VERSION];
         out.put_varint(segments.len() as u64);
@@ -254,17 +274,21 @@ impl Policy {
         out.put_varint(common_rooms.len() as u64);
         common_rooms.iter().for_each(|room| out.put_array(room.as_bytes()));
         files::encode_to(files, &mut out);
+        let flags = (u8::from(*contacts_in_rooms) * CONTACTS_IN_ROOMS)
+            | (u8::from(!hook_targets.is_empty()) * HAS_HOOK_TARGETS);
         // The encoding ends here if all the following fields are empty or unset.
-        if !content.is_empty() || !shares.is_empty() || *contacts_in_rooms {
+        if !content.is_empty() || !shares.is_empty() || flags != 0 {
             out.put_varint(content.len() as u64);
             content.iter().for_each(|rule| rule.encode_to(&mut out));
             out.put_varint(shares.len() as u64);
             shares.iter().for_each(|share| share.encode_to(&mut out));
         }
         // The encoding of feature level 2 ends here.
-        if *contacts_in_rooms {
-            out.put_u8(1);
+        if flags != 0 {
+            out.put_u8(flags);
         }
+        // The encoding of feature level 3 ends here.
+        hook_targets::encode_to(hook_targets, &mut out);
         out
     }
 
@@ -302,11 +326,16 @@ impl Policy {
             spec.content = (0..count).map(|_| ContentRule::decode_from(r)).collect::<Result<_, _>>()?;
             let count = r.count(MAX_SAMPLING_RULES)?;
             spec.shares = (0..count).map(|_| ReviewShare::decode_from(r)).collect::<Result<_, _>>()?;
-            spec.contacts_in_rooms = !r.rest().is_empty();
-            if spec.contacts_in_rooms && r.u8()? != 1 {
-                return Err(r.malformed());
-            }
-            if spec.content.is_empty() && spec.shares.is_empty() && !spec.contacts_in_rooms {
+            if !r.rest().is_empty() {
+                let flags = r.u8()?;
+                if flags == 0 || flags & !(CONTACTS_IN_ROOMS | HAS_HOOK_TARGETS) != 0 {
+                    return Err(r.malformed());
+                }
+                spec.contacts_in_rooms = flags & CONTACTS_IN_ROOMS != 0;
+                if flags & HAS_HOOK_TARGETS != 0 {
+                    spec.hook_targets = hook_targets::decode_from(r)?;
+                }
+            } else if spec.content.is_empty() && spec.shares.is_empty() {
                 return Err(r.malformed());
             }
         }
