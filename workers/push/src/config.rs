@@ -46,6 +46,15 @@ pub enum ConfigError {
     Authorities(PathBuf),
 }
 
+impl From<hansard_egress::ConfigError> for ConfigError {
+    fn from(error: hansard_egress::ConfigError) -> Self {
+        match error {
+            hansard_egress::ConfigError::Proxy => Self::Proxy,
+            hansard_egress::ConfigError::Authorities(path) => Self::Authorities(path),
+        }
+    }
+}
+
 impl PushConfig {
     pub(crate) fn check(&self) -> Result<(), ConfigError> {
         let address = self.contact.strip_prefix("mailto:").or_else(|| self.contact.strip_prefix("https://"));

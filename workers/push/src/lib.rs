@@ -7,7 +7,7 @@
 //! | `schedule` | holds the pending pushes, and limits how often each user gets one |
 //! | `dispatch`, `quiet` | find the browsers that may be woken now |
 //! | `service` | posts to one push service (RFC 8030), with separate limits for each service |
-//! | `https`, `encrypt`, `vapid` | connections, the body (RFC 8291), and the sender's signature (RFC 8292) |
+//! | `encrypt`, `vapid` | the body (RFC 8291), and the sender's signature (RFC 8292) |
 //!
 //! The worker stores no state. Repeating a push is harmless, because browsers show each message only once. Each part
 //! of a split worker polls all shards and notifies only its own users, so the limits per user still hold.
@@ -15,7 +15,6 @@
 mod config;
 mod dispatch;
 mod encrypt;
-mod https;
 mod quiet;
 mod schedule;
 mod service;
@@ -39,7 +38,7 @@ pub struct Push {
     /// One service for each of `sender.hosts`, in the same order.
     services: Vec<service::Service>,
     vapid: vapid::Vapid,
-    https: https::Https,
+    https: hansard_egress::Client,
     schedule: schedule::Schedule,
     counters: Counters,
 }
@@ -53,7 +52,7 @@ impl Push {
         counters: Counters,
     ) -> Result<Self, ConfigError> {
         config.check()?;
-        let https = https::Https::new(config.ca.as_deref(), &config.proxy)?;
+        let https = hansard_egress::Client::new(config.ca.as_deref(), &config.proxy)?;
         let vapid = vapid::Vapid::load(&config.key, config.contact)?;
         let services = config.hosts.iter().map(|_| service::Service::new()).collect();
         let sender = PushSender { key: vapid.public_key().to_vec(), hosts: config.hosts };

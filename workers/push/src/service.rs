@@ -5,19 +5,19 @@ use std::collections::HashSet;
 use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
-use chrono::DateTime;
 use hansard_domain::PersonId;
 use hansard_domain::meta::identity::push::{PushAction, Subscription, service_of};
 use hansard_domain::part::Part;
+use hansard_egress::{Access, Limits, Response};
 use hansard_record::RecordError;
 use hansard_runtime::Metrics;
 use hansard_runtime::bucket::Bucket;
-use http::{Request, header, response};
+use http::{Request, header};
 use prometheus_client::metrics::counter::Counter;
 use prometheus_client::metrics::family::Family;
 use prometheus_client::metrics::gauge::Gauge;
 use tokio::sync::Semaphore;
-use tokio::time::{Instant, sleep, timeout};
+use tokio::time::{Instant, sleep};
 use tower::BoxError;
 
 use crate::encrypt::encrypt;
@@ -31,6 +31,8 @@ const MAX_PER_SECOND: u32 = 500;
 const MAX_QUEUED: usize = 20_000;
 /// The timeout for one request, including connecting.
 const TIMEOUT: Duration = Duration::from_secs(10);
+/// The maximum size of a response body. The body is read only so that the connection can be reused.
+const MAX_RESPONSE_BYTES: usize = 16 << 10;
 /// The delay in seconds before each attempt, unless the service requests a longer one.
 const PAUSES_S: [u64; 4] = [0, 1, 10, 60];
 const MAX_RETRY_AFTER_S: u64 = 600;
@@ -135,10 +137,9 @@ impl Push {
             let wait = lock(&service.rate).take_on_credit(1, TIMEOUT, Instant::now());
             sleep(wait).await;
             drop(queued);
-            let result =
-                timeout(TIMEOUT, Box::pin(self.post(&delivery))).await.unwrap_or_else(|elapsed| Err(elapsed.into()));
+            let result = Box::pin(self.post(&delivery)).await;
             drop(permit);
-            match result.as_ref().map(|head| (head.status.as_u16(), head)) {
+            match result.as_ref().map(|response| (response.status.as_u16(), response)) {
                 Ok((200..300, _)) => {
                     self.counters.sent.inc();
                     break;
@@ -148,13 +149,14 @@ impl Push {
                     Box::pin(retry(|| self.record.change_push(PushAction::Expire { person, created_us }))).await?;
                     break;
                 }
-                Ok((status, head)) => {
+                Ok((status, response)) => {
                     self.counters.failed.inc();
                     tracing::warn!(host, status, "push service rejected a notification");
                     if !matches!(status, 429 | 500..) {
                         break;
                     }
-                    retry_after_s = self.retry_after_s(head).unwrap_or(0).min(MAX_RETRY_AFTER_S);
+                    let retry_after = response.retry_after(self.clock.now_us() / 1_000_000).unwrap_or_default();
+                    retry_after_s = retry_after.as_secs().min(MAX_RETRY_AFTER_S);
                 }
                 Err(error) => {
                     self.counters.failed.inc();
@@ -165,11 +167,10 @@ impl Push {
         Ok(())
     }
 
-    async fn post(&self, delivery: &Delivery) -> Result<response::Parts, BoxError> {
+    async fn post(&self, delivery: &Delivery) -> Result<Response, BoxError> {
         let target = &delivery.subscription.target;
         let authority = target.authority();
-        let mut request = Request::post(&target.endpoint["https://".len() + authority.len()..])
-            .header(header::HOST, authority)
+        let mut request = Request::post(&target.endpoint)
             .header(header::AUTHORIZATION, self.vapid.authorization(authority, self.clock.now_us() / 1_000_000)?)
             .header(header::CONTENT_TYPE, "application/octet-stream")
             .header(header::CONTENT_ENCODING, "aes128gcm")
@@ -180,15 +181,8 @@ impl Push {
             request = request.header("topic", "unread");
         }
         let request = request.body(encrypt(target, delivery.kind.text())?.into())?;
-        self.https.send(authority, request).await
-    }
-
-    /// Parses `Retry-After`, which holds either seconds or a date.
-    fn retry_after_s(&self, head: &response::Parts) -> Option<u64> {
-        let text = head.headers.get(header::RETRY_AFTER)?.to_str().ok()?;
-        match DateTime::parse_from_rfc2822(text) {
-            Ok(date) => u64::try_from(date.timestamp() - self.clock.now_us() / 1_000_000).ok(),
-            Err(_) => text.parse().ok(),
-        }
+        // The operator has named the hosts, and may run a push service in a private network.
+        let limits = Limits { timeout: TIMEOUT, max_body_bytes: MAX_RESPONSE_BYTES };
+        Ok(self.https.send(request, &Access::Any, limits).await?)
     }
 }
