@@ -231,7 +231,7 @@ async fn start_dev(common: &Common) -> Result<Target> {
         flags.push("--no-search");
     }
     if common.no_workers {
-        flags.extend(["--no-files", "--no-push"]);
+        flags.extend(["--no-files", "--no-push", "--no-webhooks"]);
     }
     let dev = Dev::start(&common.data, common.keep, size, &flags).await?;
     let mut target = from_ready(&dev.ready_file())?;

@@ -46,6 +46,8 @@ pub(crate) struct Options {
     pub(crate) scan: Option<String>,
     /// Extra settings for the push worker, which the first node hosts. `None` disables the worker.
     pub(crate) push: Option<String>,
+    /// Extra settings for the webhook worker. `None` disables the worker.
+    pub(crate) webhooks: Option<String>,
 }
 
 /// A node or router process to run.
@@ -157,6 +159,9 @@ impl Plan {
             let host = self.nodes.iter().find(|node| office.is_none_or(|office| office == node.site));
             if host.is_some_and(|host| host.name == server.name) {
                 host_workers(&mut text, layout, options, office);
+                if let Some(extra) = &options.webhooks {
+                    put(&mut text, "webhooks_config", &self.write_webhooks_settings(layout, office, extra)?);
+                }
             }
             if let Some(extra) = options.push.as_ref().filter(|_| server.name == self.nodes[0].name) {
                 write_push_settings(layout, extra)?;
@@ -175,6 +180,24 @@ impl Plan {
             put(&mut text, "reach", &reach[office]);
             files::write(&layout.config(&worker_of(Some(office))), text.as_bytes())
         })
+    }
+
+    /// Writes the settings file of the webhook worker, which uses the routers of its office, and returns its path.
+    fn write_webhooks_settings(&self, layout: &Layout, office: Option<&str>, extra: &str) -> Result<String> {
+        let routers = self.routers.iter().filter(|router| office.is_none_or(|office| office == router.site));
+        let urls: Vec<String> = routers.map(Server::page_url).collect();
+        let mut text = "# Written by `hansard dev` at every start.\n".to_owned();
+        // TOML allows no repeated key, so a default is omitted if the user has set it.
+        let is_set = |key: &str| extra.lines().any(|line| line.trim_start().starts_with(key));
+        if !is_set("public_url") {
+            put(&mut text, "public_url", urls.first().map_or("", String::as_str));
+        }
+        if !is_set("router_urls") {
+            put(&mut text, "router_urls", &urls);
+        }
+        let file = layout.config(&office.map_or_else(|| "webhooks".to_owned(), |office| format!("webhooks-{office}")));
+        files::write(&file, (text + extra).as_bytes())?;
+        Ok(path(&file))
     }
 }
 
@@ -319,6 +342,7 @@ mod tests {
             search: true,
             scan: Some("none".to_owned()),
             push: None,
+            webhooks: None,
         };
         plan.write(&layout, &Ca::load_or_create(&layout).unwrap(), &options, None).unwrap();
         let text = std::fs::read_to_string(layout.config("node4")).unwrap();

@@ -83,6 +83,12 @@ pub(crate) struct RunArgs {
     /// Add a line to the push worker's settings, such as 'proxy = "http://proxy.example.com:3128"'; may be repeated.
     #[arg(long, value_name = "TOML")]
     push_setting: Vec<String>,
+    /// Disable the webhook worker, which delivers outgoing webhooks and slash commands to the policy's targets.
+    #[arg(long, conflicts_with = "webhooks_setting")]
+    no_webhooks: bool,
+    /// Add a line to the webhook worker's settings, such as 'webhook_ca = "/etc/ssl/company.pem"'; may be repeated.
+    #[arg(long, value_name = "TOML")]
+    webhooks_setting: Vec<String>,
     #[command(flatten)]
     place: DataDirArgs,
     /// Write addresses, process ids and tokens to this JSON file when the cluster is ready.
@@ -137,6 +143,7 @@ pub(super) async fn run(args: RunArgs) -> Result<()> {
         search: !args.no_search,
         scan: (!args.no_files).then_some(scan),
         push: (!args.no_push).then(|| args.push_setting.join("\n")),
+        webhooks: (!args.no_webhooks).then(|| args.webhooks_setting.join("\n")),
     };
     plan.write(&layout, &ca, &options, offices.as_ref().map(|offices| &offices.links.reach))?;
     let commands = control::listen(&layout)?;

@@ -22,7 +22,7 @@ use crate::os::{descriptors, memory, parent};
 use crate::settings;
 use crate::settings::node::{NodeSettings, config};
 use crate::settings::table::Flags;
-use crate::worker::{digest, export, files, push, scan, search};
+use crate::worker::{digest, export, files, push, scan, search, webhooks};
 
 #[derive(Debug, Args)]
 #[command(args_conflicts_with_subcommands = true)]
@@ -60,6 +60,9 @@ pub(crate) async fn run(args: NodeArgs) -> Result<Exit> {
     let pushes = hansard_push::Counters::default();
     let push = settings.push_config.as_deref().zip(record.clone());
     let push = push.map(|(file, record)| push::for_node(file, record, pushes.clone())).transpose()?;
+    let deliveries = hansard_webhooks::Counters::default();
+    let webhooks = settings.webhooks_config.as_deref().zip(record.clone());
+    let webhooks = webhooks.map(|(file, record)| webhooks::for_node(file, record, deliveries.clone())).transpose()?;
     let (scanner, max_file_bytes) = (settings.scan.as_deref().unwrap_or_default(), settings.files_max_bytes);
     let unscanned = Some(scanner).filter(|scanner| *scanner == NO_SCANNER);
     let file_worker = settings
@@ -101,6 +104,7 @@ pub(crate) async fn run(args: NodeArgs) -> Result<Exit> {
     counters.register(&handle.inspector().registry());
     scans.register(&handle.inspector().registry());
     pushes.register(&handle.inspector().registry());
+    deliveries.register(&handle.inspector().registry());
     let export = record.clone().zip(export);
     let export = export.map(|(record, folder)| tokio::spawn(export::host(record, format!("export@{name}"), folder)));
     let file_worker =
@@ -110,6 +114,7 @@ pub(crate) async fn run(args: NodeArgs) -> Result<Exit> {
     let digest = digest.map(|digest| tokio::spawn(digest::host(digest)));
     let scan = scan.map(|scan| tokio::spawn(scan::host(scan)));
     let push = push.map(|push| tokio::spawn(push::host(push)));
+    let webhooks = webhooks.map(webhooks::Hosted::start);
     let workers: Vec<_> = [export, search, digest, file_worker, scan, push].into_iter().flatten().collect();
     let stopped = tokio::select! {
         signal = stop_signal() => Ok(signal?),
@@ -125,6 +130,9 @@ pub(crate) async fn run(args: NodeArgs) -> Result<Exit> {
     }
     tracing::info!(node = %name, signal = stopped.as_ref().ok(), "node draining");
     workers.iter().for_each(JoinHandle::abort);
+    if let Some(webhooks) = webhooks {
+        webhooks.stop().await;
+    }
     handle.shutdown().await;
     if let Err(reason) = stopped {
         anyhow::bail!("{name} cannot continue: {reason}");
@@ -138,8 +146,10 @@ const WORKER_UNREACHABLE_TIMEOUT: Duration = Duration::from_secs(60);
 
 /// Returns the audit log client for hosted workers, or `None` if the settings enable no worker.
 fn hosted_record(settings: &NodeSettings, config: &NodeConfig) -> Result<Option<Record>> {
-    let NodeSettings { export_folder, digest_config, push_config, search_folder, files, .. } = settings;
-    if [export_folder, digest_config, push_config, search_folder].into_iter().all(Option::is_none) && files.is_none() {
+    let NodeSettings { export_folder, digest_config, push_config, webhooks_config, search_folder, files, .. } =
+        settings;
+    let paths = [export_folder, digest_config, push_config, webhooks_config, search_folder];
+    if paths.into_iter().all(Option::is_none) && files.is_none() {
         return Ok(None);
     }
     let tls = match (&config.tls, &settings.worker_tls_cert, &settings.worker_tls_key) {

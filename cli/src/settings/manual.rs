@@ -12,6 +12,7 @@ use super::router::RouterSettings;
 use super::scan::ScanSettings;
 use super::search::SearchSettings;
 use super::table::Table;
+use super::webhooks::WebhooksSettings;
 use super::worker::WorkerSettings;
 
 const HEAD: &str = r#"# Settings
@@ -65,6 +66,7 @@ fn the_generated_page_of_settings_is_up_to_date() {
     rows::<WorkerSettings>(&mut page, "Workers");
     rows::<DigestSettings>(&mut page, "Digest worker");
     rows::<PushSettings>(&mut page, "Push worker");
+    rows::<WebhooksSettings>(&mut page, "Webhook worker");
     rows::<ScanSettings>(&mut page, "Scan worker");
     rows::<SearchSettings>(&mut page, "Search worker");
     let path = Path::new(env!("CARGO_MANIFEST_DIR")).parent().unwrap().join("docs/operate/settings.md");

@@ -15,6 +15,7 @@ pub(crate) mod router;
 pub(crate) mod scan;
 pub(crate) mod search;
 pub(crate) mod table;
+pub(crate) mod webhooks;
 pub(crate) mod worker;
 
 use std::path::{Path, PathBuf};

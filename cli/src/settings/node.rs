@@ -46,6 +46,7 @@ settings! {
         export_folder: Option<PathBuf>, "DIR", "", "Continuously export the entire audit log to this directory. One node per cluster is enough";
         digest_config: Option<PathBuf>, "FILE", "", "Run the e-mail digest worker in this node, with the settings in this file. Running it on a second node sends no duplicates";
         push_config: Option<PathBuf>, "FILE", "", "Run the Web Push worker in this node, with the settings in this file";
+        webhooks_config: Option<PathBuf>, "FILE", "", "Run the webhook worker in this node, with the settings in this file. It can run on several nodes at once";
         search_folder: Option<PathBuf>, "DIR", "", "Run the search worker in this node, with its index in this directory. One node per site is enough";
         files: Option<String>, "PLACE", "", "Run the worker that deletes erased and unsent files from this store. Use the routers' `files` value. One node per cluster is enough";
         site_files: Vec<String>, "SITE=PLACE,...", "", "The routers' stores for the files of confined shards. The workers of this node handle those of the shards that allow its site";

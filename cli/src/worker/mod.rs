@@ -11,6 +11,7 @@ pub(crate) mod push;
 pub(crate) mod scan;
 pub(crate) mod search;
 mod unsent;
+pub(crate) mod webhooks;
 mod witness;
 
 use anyhow::Result;
@@ -29,6 +30,7 @@ use crate::output::render;
 use crate::settings::digest::DigestSettings;
 use crate::settings::push::PushSettings;
 use crate::settings::scan::ScanSettings;
+use crate::settings::webhooks::WebhooksSettings;
 use crate::settings::worker::WorkerArgs;
 
 #[derive(Debug, Subcommand)]
@@ -63,6 +65,10 @@ pub(crate) enum WorkerCommand {
     ///
     /// Push services receive no names, rooms or message text. See docs/operate/push.md.
     Push(Box<WorkerArgs<PushSettings>>),
+    /// Deliver outgoing webhooks and slash commands.
+    ///
+    /// Requests go only to the hosts that the policy lists under `webhook_targets`. See docs/operate/webhooks.md.
+    Webhooks(Box<WorkerArgs<WebhooksSettings>>),
     /// Maintain a search index and answer search queries.
     ///
     /// To run this worker inside a node, use `hansard node --search-folder`.
@@ -99,6 +105,7 @@ pub(crate) async fn run(command: WorkerCommand) -> Result<Exit> {
         WorkerCommand::Backup(args) => schedule::run(*args).await,
         WorkerCommand::Digest(args) => digest::run(*args).await,
         WorkerCommand::Push(args) => Box::pin(push::run(*args)).await,
+        WorkerCommand::Webhooks(args) => Box::pin(webhooks::run(*args)).await,
         WorkerCommand::Search(args) => search::run(*args).await,
         WorkerCommand::Files(args) => files::run(*args).await,
         WorkerCommand::Scan(args) => scan::run(*args).await,

@@ -11,7 +11,7 @@ use hansard_runtime::{Health, Metrics, serve_health};
 use crate::exit::{Exit, until_stopped};
 use crate::settings::worker::Monitoring;
 
-const RESTART_DELAY: Duration = Duration::from_secs(10);
+pub(super) const RESTART_DELAY: Duration = Duration::from_secs(10);
 
 /// Starts the logging of a standalone worker. Keep the guard until the worker ends.
 pub(super) fn init_telemetry(config: &TelemetryConfig, name: &str) -> Result<TelemetryGuard> {

@@ -7,12 +7,14 @@ use crate::{finding::Finding, tree::Tree};
 
 /// Each crate, by the last component of its folder, with the workspace crates that it may depend on. Crates under
 /// `tests/` use [`TESTS`] instead.
-const LAYERS: [(&str, &[&str]); 31] = [
+const LAYERS: [(&str, &[&str]); 34] = [
     ("allocator", &[]),
     ("domain", &[]),
     ("failpoint", &[]),
     ("text", &[]),
     ("zip", &[]),
+    ("slack", &[]),
+    ("egress", &["text"]),
     ("runtime", &["text"]),
     ("web", &[]),
     ("proto", &["domain"]),
@@ -31,12 +33,25 @@ const LAYERS: [(&str, &[&str]); 31] = [
     ("identity", &["domain", "ldap", "proto", "router-base", "runtime"]),
     (
         "router",
-        &["domain", "export", "files", "identity", "policy", "proto", "router-base", "runtime", "session", "web"],
+        &[
+            "domain",
+            "export",
+            "files",
+            "identity",
+            "policy",
+            "proto",
+            "router-base",
+            "runtime",
+            "session",
+            "slack",
+            "web",
+        ],
     ),
     ("client", &["domain", "evidence", "proto", "text"]),
     ("record", &["domain", "proto", "runtime"]),
     ("digest", &["domain", "proto", "record", "runtime"]),
-    ("push", &["domain", "proto", "record", "runtime"]),
+    ("push", &["domain", "egress", "proto", "record", "runtime"]),
+    ("webhooks", &["domain", "egress", "proto", "record", "runtime"]),
     ("scan", &["antivirus", "domain", "files", "record", "runtime"]),
     ("search", &["domain", "proto", "record", "runtime"]),
     ("loadtest", &["client", "domain", "proto"]),
@@ -64,6 +79,7 @@ const LAYERS: [(&str, &[&str]); 31] = [
             "scan",
             "search",
             "storage",
+            "webhooks",
         ],
     ),
     ("xtask", &[]),
@@ -82,10 +98,13 @@ const TESTS: &[&str] = &[
     "patience",
     "policy",
     "proto",
+    "record",
     "router",
     "runtime",
+    "slack",
     "storage",
     "tokens",
+    "webhooks",
 ];
 
 /// The crates that any crate may use as a dev-dependency.

@@ -1,0 +1,129 @@
+//! Sends the events of one claim, in order, and stops at the first failure.
+
+use std::time::Duration;
+
+use hansard_domain::HookUrl;
+use hansard_domain::hook::FailureCode;
+use hansard_proto::cluster::v1::{HookClaim, HookDelivery};
+use hansard_proto::v1::{Event, HookKind};
+use hansard_runtime::{Drain, Moment};
+
+use crate::Seams;
+use crate::config::WebhooksConfig;
+use crate::counters::Counters;
+use crate::network::{Destination, Post};
+use crate::payload::Payload;
+use crate::responses::response_url;
+
+/// How long a receiver has for one request, including the connection.
+const REQUEST_TIMEOUT: Duration = Duration::from_secs(10);
+/// The end of a lease that is left unused, to allow for differences between clocks.
+const LEASE_MARGIN: Duration = Duration::from_secs(5);
+/// The time that a lease must have left after a request, for posting the answer.
+const MIN_ANSWER_TIME: Duration = Duration::from_secs(2);
+/// How long after a claim its next event may still be sent. The rest needs a new claim, which checks access again.
+const MAX_CLAIM_AGE: Duration = Duration::from_secs(5);
+
+/// The delay after a first failure. It doubles with each further failure.
+const FIRST_BACKOFF: Duration = Duration::from_secs(1);
+const MAX_BACKOFF: Duration = Duration::from_secs(hansard_domain::limits::MAX_HOOK_BACKOFF_S.unsigned_abs());
+/// Slash commands are retried more often, because a user is waiting.
+const MAX_COMMAND_BACKOFF: Duration = Duration::from_secs(30);
+
+pub(crate) struct Sender {
+    pub(crate) config: WebhooksConfig,
+    pub(crate) seams: Seams,
+    pub(crate) counters: Counters,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) struct Failure {
+    pub(crate) code: FailureCode,
+    /// The status of the receiver's response, or 0.
+    pub(crate) status: u16,
+    pub(crate) retry_after: Duration,
+}
+
+impl From<FailureCode> for Failure {
+    fn from(code: FailureCode) -> Self {
+        Self { code, status: 0, retry_after: Duration::ZERO }
+    }
+}
+
+/// The result of a claim. It is incomplete without a failure if the time ran out, or the worker is stopping.
+#[derive(Debug, PartialEq, Eq)]
+pub(crate) struct Outcome {
+    pub(crate) delivered_seq: u64,
+    pub(crate) failure: Option<Failure>,
+}
+
+impl Sender {
+    /// `claimed` is the time just before the claim was requested.
+    pub(crate) async fn deliver(&self, hook: &str, claim: &HookClaim, claimed: Moment, drain: &Drain) -> Outcome {
+        for (index, delivery) in claim.deliveries.iter().enumerate() {
+            let Some(event) = &delivery.event else { continue };
+            let delivered_seq = event.seq.saturating_sub(1);
+            let is_stale = index > 0 && claimed.elapsed(&*self.seams.clock) > MAX_CLAIM_AGE;
+            if drain.started() || is_stale || self.lease_left(claim, claimed) < REQUEST_TIMEOUT + MIN_ANSWER_TIME {
+                return Outcome { delivered_seq, failure: None };
+            }
+            if let Err(failure) = self.deliver_event(hook, claim, claimed, delivery, event).await {
+                self.counters.count_failure(failure.code);
+                let retry_after = self.backoff(claim, if index == 0 { claim.failures } else { 0 }, failure.retry_after);
+                let (room, seq, cause, status) = (&event.room, event.seq, failure.code, failure.status);
+                tracing::warn!(hook, room, seq, ?cause, status, "webhook delivery failed");
+                return Outcome { delivered_seq, failure: Some(Failure { retry_after, ..failure }) };
+            }
+            self.counters.delivered.inc();
+        }
+        Outcome { delivered_seq: claim.through_seq, failure: None }
+    }
+
+    fn lease_left(&self, claim: &HookClaim, claimed: Moment) -> Duration {
+        Duration::from_millis(claim.lease_ms.into()).saturating_sub(LEASE_MARGIN + claimed.elapsed(&*self.seams.clock))
+    }
+
+    async fn deliver_event(
+        &self,
+        hook: &str,
+        claim: &HookClaim,
+        claimed: Moment,
+        delivery: &HookDelivery,
+        event: &Event,
+    ) -> Result<(), Failure> {
+        // The URL is rebuilt from the parts that the policy check saw, so that no other parser can find another host.
+        let url: HookUrl = claim.url.parse().map_err(|_| FailureCode::Connection)?;
+        let scheme = if url.is_tls() { "https" } else { "http" };
+        let response_url = response_url(&self.config.public_url, &delivery.response_token);
+        let payload = Payload { hook, claim, event, sender_name: &delivery.sender_name, response_url: &response_url };
+        let (headers, body) = payload.signed(self.seams.clock.now_us() / 1_000_000);
+        let post = Post {
+            destination: Destination::Receiver { networks: claim.networks.clone() },
+            url: format!("{scheme}://{}{}", url.authority(), url.path_and_query()),
+            headers,
+            body: body.into(),
+            timeout: REQUEST_TIMEOUT,
+        };
+        let reply = self.seams.http.post(post).await?;
+        let code = match reply.status {
+            200..300 => {
+                let time_left = self.lease_left(claim, claimed);
+                return Ok(self.forward_answer(hook, claim.kind(), delivery, reply.body, time_left).await?);
+            }
+            300..400 => FailureCode::Redirect,
+            _ => FailureCode::HttpStatus,
+        };
+        Err(Failure { code, status: reply.status, retry_after: reply.retry_after.unwrap_or_default() })
+    }
+
+    /// Returns the delay before the next attempt. The jitter spreads the retries of webhooks that failed together.
+    fn backoff(&self, claim: &HookClaim, earlier_failures: u32, requested: Duration) -> Duration {
+        let limit = if claim.kind() == HookKind::Command { MAX_COMMAND_BACKOFF } else { MAX_BACKOFF };
+        let full = FIRST_BACKOFF.saturating_mul(2_u32.saturating_pow(earlier_failures)).min(limit);
+        let jitter = Duration::from_millis(self.seams.entropy.below(full.as_secs() * 500));
+        full.saturating_sub(jitter).max(requested).min(MAX_BACKOFF)
+    }
+}
+
+#[cfg(test)]
+mod tests;

@@ -1,0 +1,59 @@
+//! Delivers outgoing webhooks and slash commands to their receivers, in order and at least once.
+//!
+//! | module | purpose |
+//! |---|---|
+//! | `watch` | waits for due webhooks in each shard, and claims and settles them |
+//! | `slots` | limits how many webhooks are served at once |
+//! | `deliver` | sends the events of one claim, within its lease |
+//! | `responses` | posts the receivers' answers, and notices of undelivered commands, through a router |
+//! | `payload` | builds and signs a request |
+//! | `network` | the [`Http`] interface, and its implementation with `hansard-egress` |
+//!
+//! The worker stores no state. Each webhook's cursor, lease and backoff are in its shard, so any number of workers can
+//! run at once. Time, randomness and HTTP are injected, so that the worker can run in a deterministic simulation.
+
+mod config;
+mod counters;
+mod deliver;
+mod network;
+mod payload;
+mod responses;
+mod slots;
+mod watch;
+
+use std::sync::Arc;
+
+use hansard_domain::part::Part;
+use hansard_record::Record;
+use hansard_runtime::{Clock, Entropy};
+
+pub use config::{ConfigError, WebhooksConfig};
+pub use counters::Counters;
+pub use network::{Destination, Egress, Http, Post, Reply};
+
+/// The worker's interfaces to the outside, which a simulation replaces.
+pub struct Seams {
+    pub http: Arc<dyn Http>,
+    pub clock: Arc<dyn Clock>,
+    pub entropy: Arc<dyn Entropy>,
+}
+
+pub struct Webhooks {
+    record: Record,
+    part: Part,
+    sender: deliver::Sender,
+    slots: slots::Slots,
+}
+
+impl Webhooks {
+    /// Validates the configuration and creates the worker, without connecting to anything.
+    pub fn new(config: WebhooksConfig, record: Record, seams: Seams, counters: Counters) -> Result<Self, ConfigError> {
+        let config = config.normalised()?;
+        let (part, slots) = (config.part, slots::Slots::new());
+        Ok(Self { record, part, sender: deliver::Sender { config, seams, counters }, slots })
+    }
+}
+
+fn lock<T>(mutex: &std::sync::Mutex<T>) -> std::sync::MutexGuard<'_, T> {
+    mutex.lock().unwrap_or_else(std::sync::PoisonError::into_inner)
+}

@@ -1,0 +1,99 @@
+//! The worker's interface to HTTP, and its implementation for the real network.
+
+use std::path::Path;
+use std::sync::Arc;
+use std::time::Duration;
+
+use bytes::Bytes;
+use futures_util::future::BoxFuture;
+use hansard_domain::hook::FailureCode;
+use hansard_egress::{Access, Client, Error, Limits};
+use hansard_runtime::Clock;
+use http::{Request, header};
+
+use crate::config::ConfigError;
+
+/// The maximum size of a receiver's answer. It leaves room for Slack's formatting around a text of the maximum size.
+const MAX_ANSWER_BYTES: usize = 64 << 10;
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Destination {
+    /// A URL that a user chose. It may be at a public address, or in one of these networks.
+    Receiver { networks: Vec<String> },
+    /// A router that an operator named.
+    Router,
+}
+
+/// A POST request. It does not implement `Debug`, because its URL and body are confidential.
+#[derive(Clone)]
+pub struct Post {
+    pub destination: Destination,
+    pub url: String,
+    /// The names are in lower case.
+    pub headers: Vec<(&'static str, String)>,
+    pub body: Bytes,
+    /// The time after which the request must be abandoned.
+    pub timeout: Duration,
+}
+
+#[derive(Clone, Debug)]
+pub struct Reply {
+    pub status: u16,
+    pub retry_after: Option<Duration>,
+    /// `None` if the body was too large or incomplete.
+    pub body: Option<Bytes>,
+}
+
+pub trait Http: Send + Sync + 'static {
+    /// Sends one request, and follows no redirect. The future must complete within the request's timeout.
+    fn post(&self, post: Post) -> BoxFuture<'_, Result<Reply, FailureCode>>;
+}
+
+/// Sends requests over the real network.
+pub struct Egress {
+    receivers: Client,
+    /// A separate client, because the proxy does not apply to routers.
+    routers: Client,
+    clock: Arc<dyn Clock>,
+}
+
+impl Egress {
+    /// See [`Client::new`] for `ca` and `proxy`.
+    pub fn new(ca: Option<&Path>, proxy: &str, clock: Arc<dyn Clock>) -> Result<Self, ConfigError> {
+        Ok(Self { receivers: Client::new(ca, proxy)?, routers: Client::new(ca, "")?, clock })
+    }
+
+    async fn send(&self, post: Post) -> Result<Reply, FailureCode> {
+        let (client, access) = match &post.destination {
+            Destination::Receiver { networks } => {
+                (&self.receivers, Access::PublicOr(networks.iter().filter_map(|text| text.parse().ok()).collect()))
+            }
+            Destination::Router => (&self.routers, Access::Any),
+        };
+        let mut request = Request::post(post.url).header(header::USER_AGENT, "Hansard-Webhooks");
+        for (name, value) in post.headers {
+            request = request.header(name, value);
+        }
+        let request = request.body(post.body).map_err(|_| FailureCode::Connection)?;
+        let host = request.uri().host().unwrap_or_default().to_owned();
+        let limits = Limits { timeout: post.timeout, max_body_bytes: MAX_ANSWER_BYTES };
+        let response = client.send(request, &access, limits).await.map_err(|error| {
+            tracing::warn!(host, %error, "webhook request failed");
+            match error {
+                Error::Resolve(_) => FailureCode::Dns,
+                Error::Forbidden(_) => FailureCode::AddressNotAllowed,
+                Error::Url | Error::Connect(_) | Error::Exchange(_) => FailureCode::Connection,
+                Error::Tls(_) => FailureCode::Tls,
+                Error::Timeout => FailureCode::Timeout,
+            }
+        })?;
+        let retry_after = response.retry_after(self.clock.now_us() / 1_000_000);
+        Ok(Reply { status: response.status.as_u16(), retry_after, body: response.body })
+    }
+}
+
+impl Http for Egress {
+    fn post(&self, post: Post) -> BoxFuture<'_, Result<Reply, FailureCode>> {
+        Box::pin(self.send(post))
+    }
+}

@@ -1,0 +1,164 @@
+//! Waits for due webhooks in each shard. Each is claimed, delivered and settled independently of the others.
+
+use std::collections::BTreeSet;
+use std::sync::Mutex;
+use std::time::Duration;
+
+use futures_util::stream::{self, StreamExt, TryStreamExt};
+use hansard_domain::limits::MAX_HOOK_DELIVERIES;
+use hansard_domain::{PersonId, ShardId};
+use hansard_proto::cluster::v1::{HookKey, HookNotice, SettleHookRequest};
+use hansard_record::{RecordError, SHARD_POLL_INTERVAL};
+use hansard_runtime::{Drain, Moment};
+use tokio::sync::Semaphore;
+use tokio::time::sleep;
+
+use crate::{Webhooks, lock};
+
+/// How long a node may wait for a webhook to become due. It is below the timeout of a call.
+const LONG_POLL: Duration = Duration::from_secs(8);
+/// The pause between the listings of a shard. It lets a busy room's events collect, so that they share a claim.
+const LIST_PAUSE: Duration = Duration::from_millis(250);
+/// The pause after a failed call to the nodes.
+const ERROR_PAUSE: Duration = Duration::from_secs(1);
+/// The maximum number of notices that are being posted. Further ones are dropped.
+const MAX_NOTICES: usize = 256;
+
+enum Job {
+    Deliver(HookKey),
+    Notify(HookNotice),
+}
+
+impl Webhooks {
+    /// Delivers webhooks until the drain starts. It then completes the requests in flight, and releases its leases.
+    /// Dropping the future loses nothing, but the webhooks that it had claimed wait until their leases expire.
+    ///
+    /// # Errors
+    /// Fails on errors that a retry cannot fix, such as a refused certificate.
+    pub async fn run(&self, drain: &Drain) -> Result<(), RecordError> {
+        let notices = Semaphore::new(MAX_NOTICES);
+        let shards = stream::try_unfold(BTreeSet::new(), |watched| self.next_shards(watched)).boxed();
+        let shards = shards.map_ok(|added| stream::iter(added).map(Ok::<_, RecordError>)).try_flatten().boxed();
+        let shards = shards.take_until(drain.clone().started_owned()).boxed();
+        shards.try_for_each_concurrent(None, |shard| self.watch_shard(shard, &notices, drain)).await
+    }
+
+    /// Waits for shards of this part that are not watched yet.
+    async fn next_shards(
+        &self,
+        mut watched: BTreeSet<ShardId>,
+    ) -> Result<Option<(Vec<ShardId>, BTreeSet<ShardId>)>, RecordError> {
+        loop {
+            let mut shards = retry(|| self.record.shards_in(self.part)).await?;
+            shards.retain(|shard| watched.insert(*shard));
+            if !shards.is_empty() {
+                return Ok(Some((shards, watched)));
+            }
+            sleep(SHARD_POLL_INTERVAL).await;
+        }
+    }
+
+    async fn watch_shard(&self, shard: ShardId, notices: &Semaphore, drain: &Drain) -> Result<(), RecordError> {
+        // The webhooks that are being served, or wait for a slot. The node lists the latter again and again.
+        let active = Mutex::new(BTreeSet::new());
+        let jobs = stream::try_unfold(None, |after| self.next_jobs(shard, after)).boxed();
+        let jobs = jobs.map_ok(|jobs| stream::iter(jobs).map(Ok::<_, RecordError>)).try_flatten().boxed();
+        let jobs = jobs.take_until(drain.clone().started_owned()).boxed();
+        jobs.try_for_each_concurrent(None, |job| self.run_job(shard, job, &active, notices, drain)).await
+    }
+
+    /// Returns the jobs of one page, and the position of the next page.
+    async fn next_jobs(
+        &self,
+        shard: ShardId,
+        after: Option<HookKey>,
+    ) -> Result<Option<(Vec<Job>, Option<HookKey>)>, RecordError> {
+        if after.is_none() {
+            sleep(LIST_PAUSE).await;
+        }
+        let page = retry(|| self.record.due_hooks(shard, after.clone(), LONG_POLL)).await?;
+        let jobs = page.due.into_iter().map(Job::Deliver).chain(page.notices.into_iter().map(Job::Notify));
+        Ok(Some((jobs.collect(), page.next)))
+    }
+
+    async fn run_job(
+        &self,
+        shard: ShardId,
+        job: Job,
+        active: &Mutex<BTreeSet<Vec<u8>>>,
+        notices: &Semaphore,
+        drain: &Drain,
+    ) -> Result<(), RecordError> {
+        match job {
+            Job::Deliver(key) => {
+                let is_new = lock(active).insert(key.hook.to_vec());
+                if is_new {
+                    self.serve(shard, &key, drain).await;
+                    lock(active).remove(&key.hook[..]);
+                }
+            }
+            Job::Notify(notice) => match notices.try_acquire() {
+                Ok(_permit) => Box::pin(self.sender.notify(&notice)).await,
+                Err(_) => {
+                    tracing::warn!("cannot notify a user of an undelivered command: too many notices are pending")
+                }
+            },
+        }
+        Ok(())
+    }
+
+    /// Serves a webhook until its backlog is delivered or a delivery fails. An error affects only this webhook, which
+    /// the node lists again.
+    async fn serve(&self, shard: ShardId, key: &HookKey, drain: &Drain) {
+        let hook = PersonId::from_slice(&key.hook).unwrap_or_default().to_string();
+        loop {
+            match self.slots.run(&key.hook, || self.serve_claim(shard, key, &hook, drain)).await {
+                Ok(true) => {}
+                Ok(false) => return,
+                Err(error) => {
+                    tracing::warn!(hook, %error, "cannot claim or settle a webhook; retrying");
+                    return sleep(ERROR_PAUSE).await;
+                }
+            }
+        }
+    }
+
+    /// Claims, delivers and settles one batch of events. Returns whether the batch was full and delivered, so that
+    /// more events are likely.
+    async fn serve_claim(&self, shard: ShardId, key: &HookKey, hook: &str, drain: &Drain) -> Result<bool, RecordError> {
+        if drain.started() {
+            return Ok(false);
+        }
+        // Each claim has its own holder id, so that a delayed settlement cannot release a later lease.
+        let (holder, claimed) = (self.sender.seams.entropy.id(), Moment::now(&*self.sender.seams.clock));
+        let Some(claim) = self.record.claim_hook(shard, key, holder).await? else { return Ok(false) };
+        let outcome = self.sender.deliver(hook, &claim, claimed, drain).await;
+        let mut request = SettleHookRequest {
+            room: key.room.clone(),
+            hook: key.hook.clone(),
+            worker: holder.to_vec().into(),
+            delivered_seq: outcome.delivered_seq,
+            ..Default::default()
+        };
+        if let Some(failure) = outcome.failure {
+            request.failure = failure.code.number().into();
+            request.http_status = failure.status.into();
+            request.retry_after_ms = u32::try_from(failure.retry_after.as_millis()).unwrap_or(u32::MAX);
+        }
+        self.record.settle_hook(shard, request).await?;
+        Ok(outcome.delivered_seq == claim.through_seq && claim.deliveries.len() >= MAX_HOOK_DELIVERIES)
+    }
+}
+
+/// Retries a call for as long as the nodes are unreachable.
+async fn retry<T, F: Future<Output = Result<T, RecordError>>>(call: impl Fn() -> F) -> Result<T, RecordError> {
+    loop {
+        match call().await {
+            Err(error @ RecordError::Unreachable { .. }) => {
+                tracing::warn!(%error, "cluster is unreachable; delaying webhooks")
+            }
+            result => return result,
+        }
+        sleep(ERROR_PAUSE).await;
+    }
+}
