@@ -106,6 +106,9 @@ async fn bootstrap(node: &ClusterMember, nodes: Vec<NodeInfo>) -> Result<(), Str
 async fn join(node: &ClusterMember, cluster: ClusterId, members: &[NodeInfo]) -> Result<(), String> {
     node.binding.bind(cluster).map_err(|error| error.to_string())?;
     failpoint::pass(Point::JoinBound);
+    // This node may already be a member of `meta`. Other nodes ask it to open its replica only once, and a power cut
+    // loses a replica that has not stored anything yet.
+    node.start_meta().await?;
     for member in members {
         node.record_identity(member.clone());
     }

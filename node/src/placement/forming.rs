@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use futures_util::future::join_all;
 use hansard_domain::{
+    NodeId,
     meta::{MetaAction, MetaView, ShardAction, ShardPlace},
     placement::{has_voters, next_placement},
     read::retention::holds_revision,
@@ -24,7 +25,7 @@ pub(super) async fn step(node: &ClusterMember, directory: &DirectoryHub, meta: &
     if view.forming.is_empty() {
         return false;
     }
-    let stepped = match next_placement(view, |id| node.reachable(id)) {
+    let stepped = match next_placement(view, |id| can_form(node, meta, id)) {
         Some((shard, voters)) => {
             tracing::info!(%shard, ?voters, "placing a forming shard");
             propose_action(node, MetaAction::Shards(ShardAction::Place { shard, voters })).await.map(|()| true)
@@ -35,6 +36,12 @@ pub(super) async fn step(node: &ClusterMember, directory: &DirectoryHub, meta: &
         tracing::warn!(why, "failed to place or open a forming shard; retrying");
         false
     })
+}
+
+/// Whether a node can be a voter of a forming shard. A voter learns of its placement only from `meta`, so a node that
+/// responds but does not follow `meta` would never start its replica.
+fn can_form(node: &ClusterMember, meta: &MetaShard, id: NodeId) -> bool {
+    id == node.local.id || (node.reachable(id) && meta.keeps_up(id))
 }
 
 /// Opens the shards that are ready, and returns whether there were any.
@@ -48,7 +55,7 @@ async fn open_prepared(
     let (holds_revision, policy_version) = (holds.map_err(|error| error.to_string())?, view.policy_version);
     let wanted = ShardRequirements { level: view.level(), holds_revision, policy_version };
     let placed: Vec<&ShardPlace> =
-        view.forming.values().filter(|place| has_voters(view, place, |id| node.reachable(id))).collect();
+        view.forming.values().filter(|place| has_voters(view, place, |id| can_form(node, meta, id))).collect();
     let requests = placed.iter().map(|place| {
         let request = adjust(node, directory, view, place.shard, Change::Prepare(wanted), Duration::ZERO);
         tokio::time::timeout(PREPARE_TIMEOUT, request)

@@ -3,12 +3,13 @@
 use std::time::Duration;
 
 use hansard_domain::{
-    PersonId,
+    PersonId, ShardId,
     limits::{MAX_VOTERS, SLOTS},
 };
 use hansard_node::{RunError, run};
 use hansard_proto::cluster::v1::{self as wire, peer_service_client::PeerServiceClient};
 use hansard_runtime::net::{Role, TcpTransport, channel};
+use hansard_storage::{FreshIdentity, Options, RocksOptions, Store};
 
 use crate::{
     harness::{Cluster, config, eventually, free_address, seams},
@@ -81,6 +82,28 @@ async fn wiped_node_rejoins_as_standby_with_a_new_id() {
     let standby = hansard_proto::v1::NodeState::Standby as u32;
     assert_eq!(found.expect("the new node is listed").state, standby);
     assert_eq!(router.send_message(ALICE, room, "nothing was lost").await, 2);
+    cluster.shutdown().await;
+}
+
+// Promise heals-itself: A power cut loses a replica that has not stored anything yet, although `meta` already lists it.
+#[tokio::test(flavor = "multi_thread", worker_threads = 4)]
+async fn member_that_lost_its_replica_of_meta_opens_it_again() {
+    let mut cluster = Cluster::start(1).await;
+    let joined = cluster.add().await;
+    cluster.ready().await;
+    // The leader restarts too, so that it has no record of what the lost replica had acknowledged.
+    for at in [joined, 0] {
+        cluster.nodes[at].take().unwrap().shutdown().await;
+    }
+    let options = Options::new(&cluster.configs[joined].data, FreshIdentity { store: [0; 16], node: 0 });
+    let store = Store::open_real(options, RocksOptions::default()).unwrap();
+    store.remove_shard(ShardId::META).unwrap();
+    store.close().unwrap();
+    drop(store);
+    for at in [0, joined] {
+        cluster.restart(at).await;
+    }
+    cluster.ready().await;
     cluster.shutdown().await;
 }
 
