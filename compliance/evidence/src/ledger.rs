@@ -59,7 +59,7 @@ pub enum LedgerError {
          is required: {advice}",
         if *.known_only { " with a known key" } else { "" },
         advice = if *.known_only {
-            "obtain the cluster's current keys over a trusted channel (`hansard audit keys`), or omit --known"
+            "obtain the cluster's current keys over a trusted channel (`hansard audit keys`)"
         } else {
             "fetch the checkpoint again; if the error persists, it may be forged"
         }
