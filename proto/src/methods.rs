@@ -75,6 +75,13 @@ macro_rules! with_methods {
             StartCallRequest: Chat, Small, Router;
             JoinCallRequest: Chat, Small, Router;
 
+            // HookService
+            CreateHookRequest: Chat, Small, Router;
+            ListHooksRequest: Chat, List, Room;
+            RotateHookRequest: Chat, Small, Router;
+            ResumeHookRequest: Chat, Small, Router;
+            RevokeHookRequest: Chat, Small, Router;
+
             // PersonService
             GetPeopleRequest: Any, LongList, Meta;
             ResolvePersonRequest: Chat, Small, Router;

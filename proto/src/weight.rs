@@ -85,6 +85,8 @@ pub fn response_kib(call: &Call) -> u32 {
         | Call::Claim(_)
         | Call::ReuseRoom(_)
         | Call::FindOutcome(_)
+        | Call::ResolveHook(_)
+        | Call::CheckHook(_)
         | Call::EnterBranch(_)
         | Call::Ping(_)
         | Call::ReportRefusals(_)

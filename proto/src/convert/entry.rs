@@ -4,6 +4,7 @@ use bytes::Bytes;
 use hansard_domain::{
     Content, Entry, File, FileState, FileStates, Kind, PersonId, RoomId, Verdict,
     content::{ids, seqs},
+    hook::HookKind,
 };
 
 use super::{
@@ -144,7 +145,11 @@ fn with_content(mut event: v1::Event, content: &[u8], files: FileStates) -> Resu
         .collect();
     event.due = content.due_us().map(timestamp);
     event.text = content.text.unwrap_or_default();
-    event.name = content.name.unwrap_or_default();
+    match content.hook.as_deref().and_then(HookKind::from_name) {
+        Some(kind) => (event.hook_kind, event.hook_command) = (kind.number().into(), content.name.unwrap_or_default()),
+        None => event.name = content.name.unwrap_or_default(),
+    }
+    event.hook_host = content.host.unwrap_or_default();
     event.topic = content.topic.unwrap_or_default();
     event.reason = content.reason.unwrap_or_default();
     event.origin = content.origin.unwrap_or_default();
@@ -294,6 +299,16 @@ mod tests {
         assert_eq!((&*shown.files[0].name, shown.files[0].state()), ("a b.txt", v1::FileState::Clean));
         assert_eq!(shown.files[0].sha256, "cd".repeat(32));
         assert!(!crate::json::encode(&shown).unwrap().contains("abab"));
+    }
+
+    #[test]
+    fn added_webhook_shows_its_kind_command_and_host() {
+        let named = [("hook", "command"), ("name", "deploy"), ("host", "ci.example.com")];
+        let (kind, content) = (Kind::HookAdded.number().into(), Content::from_named(named).unwrap().encode());
+        let entry = wire::Entry { seq: 5, kind, content, ..wire::Entry::default() };
+        let shown = event_from_wire(RoomId::default(), &entry).unwrap();
+        assert_eq!((shown.hook_kind(), shown.name.as_str()), (v1::HookKind::Command, ""));
+        assert_eq!((shown.hook_command.as_str(), shown.hook_host.as_str()), ("deploy", "ci.example.com"));
     }
 
     #[test]

@@ -8,6 +8,7 @@ mod audit_event;
 mod cluster;
 mod entry;
 mod gap;
+mod hook;
 mod id;
 pub mod office;
 mod outcome;
@@ -18,6 +19,7 @@ pub mod shards;
 mod time;
 
 pub use entry::{event, event_from_wire};
+pub use hook::{hook, hook_failure, hook_secret, new_hook};
 pub use id::{WireId, bytes, id_of_bytes, id_of_text, optional_id_of_bytes, person_text, text};
 pub use outcome::proposed;
 pub use propose::{ENCODED_ACTIONS, action_of, propose, propose_encoded, to_legacy_form};

@@ -3793,7 +3793,8 @@ pub struct NodeCall {
     #[prost(uint64, tag = "3")]
     pub epoch: u64,
     /// The caller. Absent only before admission (`ResolvePerson`, `FindAccounts`, `ReadCredentials`, `CountGuess`, and
-    /// accepting an invitation with `ChangeMeta`) and in the router's own calls (`TakeTurn`, `ShareKeys`).
+    /// accepting an invitation with `ChangeMeta`), in `ResolveHook`, and in the router's own calls (`TakeTurn`,
+    /// `ShareKeys`).
     #[prost(message, optional, tag = "4")]
     pub principal: ::core::option::Option<Principal>,
     /// W3C trace context.
@@ -3808,7 +3809,7 @@ pub struct NodeCall {
     /// The request.
     #[prost(
         oneof = "node_call::Call",
-        tags = "10, 11, 12, 13, 14, 15, 16, 17, 18, 19, 20, 21, 22, 40, 41, 42, 43, 44, 45, 46, 47, 48, 49, 50, 51, 52, 53, 54, 60, 61, 62, 63, 64, 65, 66, 67, 70, 71, 72, 73, 75, 76, 77, 78, 87, 88, 90, 260, 161, 162, 220, 221, 222, 230"
+        tags = "10, 11, 12, 13, 14, 15, 16, 17, 18, 19, 20, 21, 22, 40, 41, 42, 43, 44, 45, 46, 47, 48, 49, 50, 51, 52, 53, 54, 60, 61, 62, 63, 64, 65, 66, 67, 70, 71, 72, 73, 75, 76, 77, 78, 87, 88, 90, 260, 161, 162, 220, 221, 222, 230, 270, 271"
     )]
     pub call: ::core::option::Option<node_call::Call>,
 }
@@ -3979,6 +3980,12 @@ pub mod node_call {
         /// Finds a room by id, even if it is hidden from the caller, unless it is a DM. The reply is `next_room`.
         #[prost(message, tag = "230")]
         FindRoom(super::ReadRoom),
+        /// A room's shard: finds the webhook that a URL belongs to.
+        #[prost(message, tag = "270")]
+        ResolveHook(super::ResolveHook),
+        /// A room's shard: checks a new webhook before its bot is created. Proposes nothing. The reply is `done`.
+        #[prost(message, tag = "271")]
+        CheckHook(super::CheckHook),
     }
 }
 impl ::prost::Name for NodeCall {
@@ -4000,7 +4007,7 @@ pub struct NodeReply {
     /// The outcome. The comments name the calls that each variant replies to.
     #[prost(
         oneof = "node_reply::Outcome",
-        tags = "2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 40, 42, 43, 44, 45, 46, 47, 48, 49, 50, 51, 53, 54, 60, 61, 62, 63, 64, 65, 66, 67, 71, 72, 78, 75, 76, 77, 87, 88, 90, 260, 160, 161, 220"
+        tags = "2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 40, 42, 43, 44, 45, 46, 47, 48, 49, 50, 51, 53, 54, 60, 61, 62, 63, 64, 65, 66, 67, 71, 72, 78, 75, 76, 77, 87, 88, 90, 260, 160, 161, 220, 270"
     )]
     pub outcome: ::core::option::Option<node_reply::Outcome>,
 }
@@ -4145,6 +4152,9 @@ pub mod node_reply {
         /// To `reuse_room`: the group DM's id. Empty if the request creates a group DM.
         #[prost(bytes, tag = "220")]
         ReusedRoom(::prost::bytes::Bytes),
+        /// To `resolve_hook`.
+        #[prost(message, tag = "270")]
+        ResolvedHook(super::ResolvedHook),
     }
 }
 impl ::prost::Name for NodeReply {
@@ -4269,6 +4279,9 @@ pub struct FindOutcome {
     /// True if the request starts a call with a generated link. The content's text is then only the meeting's name.
     #[prost(bool, tag = "4")]
     pub generated_link: bool,
+    /// Returns the stored outcome of the request id in the action's room, whatever its action and content were.
+    #[prost(bool, tag = "5")]
+    pub any_content: bool,
 }
 impl ::prost::Name for FindOutcome {
     const NAME: &'static str = "FindOutcome";
@@ -8286,6 +8299,100 @@ impl ::prost::Name for ShardChanges {
         "/hansard.cluster.v1.ShardChanges".into()
     }
 }
+/// Finds a webhook by the credential in its URL. Every mismatch is refused with HOOK_UNKNOWN.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct ResolveHook {
+    /// The room.
+    #[prost(bytes = "bytes", tag = "1")]
+    pub room: ::prost::bytes::Bytes,
+    /// The credential.
+    #[prost(oneof = "resolve_hook::Credential", tags = "2, 3")]
+    pub credential: ::core::option::Option<resolve_hook::Credential>,
+}
+/// Nested message and enum types in `ResolveHook`.
+pub mod resolve_hook {
+    /// The credential.
+    #[derive(Clone, PartialEq, Eq, Hash, ::prost::Oneof)]
+    pub enum Credential {
+        /// The SHA-256 of an incoming webhook's secret.
+        #[prost(bytes, tag = "2")]
+        SecretHash(::prost::bytes::Bytes),
+        /// The token of a response URL.
+        #[prost(string, tag = "3")]
+        ResponseToken(::prost::alloc::string::String),
+    }
+}
+impl ::prost::Name for ResolveHook {
+    const NAME: &'static str = "ResolveHook";
+    const PACKAGE: &'static str = "hansard.cluster.v1";
+    fn full_name() -> ::prost::alloc::string::String {
+        "hansard.cluster.v1.ResolveHook".into()
+    }
+    fn type_url() -> ::prost::alloc::string::String {
+        "/hansard.cluster.v1.ResolveHook".into()
+    }
+}
+/// A webhook whose credential is valid.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct ResolvedHook {
+    /// The webhook's id, which is the id of its bot.
+    #[prost(bytes = "bytes", tag = "1")]
+    pub hook: ::prost::bytes::Bytes,
+    /// The kind of webhook.
+    #[prost(enumeration = "super::super::v1::HookKind", tag = "2")]
+    pub kind: i32,
+    /// True if its messages can notify users through mentions.
+    #[prost(bool, tag = "3")]
+    pub allow_mentions: bool,
+    /// For a response token: the seq of the event that is answered.
+    #[prost(uint64, tag = "4")]
+    pub seq: u64,
+    /// For a response token: the sender of that event.
+    #[prost(bytes = "bytes", tag = "5")]
+    pub author: ::prost::bytes::Bytes,
+    /// For a response token: the root of the thread that the event's message is in; 0 if it is not a reply.
+    #[prost(uint64, tag = "6")]
+    pub thread_seq: u64,
+    /// The webhook's bot.
+    #[prost(message, optional, tag = "7")]
+    pub bot: ::core::option::Option<PersonView>,
+    /// When the secret was set, in seconds UTC. Like a token, it is revoked if the bot's earlier tokens are.
+    #[prost(int64, tag = "8")]
+    pub issued_s: i64,
+}
+impl ::prost::Name for ResolvedHook {
+    const NAME: &'static str = "ResolvedHook";
+    const PACKAGE: &'static str = "hansard.cluster.v1";
+    fn full_name() -> ::prost::alloc::string::String {
+        "hansard.cluster.v1.ResolvedHook".into()
+    }
+    fn type_url() -> ::prost::alloc::string::String {
+        "/hansard.cluster.v1.ResolvedHook".into()
+    }
+}
+/// Checks the caller's role, the room's limits and the policy for a new webhook.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct CheckHook {
+    /// The room.
+    #[prost(bytes = "bytes", tag = "1")]
+    pub room: ::prost::bytes::Bytes,
+    /// The request id of the command that adds the webhook. If it already has an outcome, the check passes.
+    #[prost(bytes = "bytes", tag = "2")]
+    pub request_id: ::prost::bytes::Bytes,
+    /// The content of that command, in domain encoding.
+    #[prost(bytes = "bytes", tag = "3")]
+    pub content: ::prost::bytes::Bytes,
+}
+impl ::prost::Name for CheckHook {
+    const NAME: &'static str = "CheckHook";
+    const PACKAGE: &'static str = "hansard.cluster.v1";
+    fn full_name() -> ::prost::alloc::string::String {
+        "hansard.cluster.v1.CheckHook".into()
+    }
+    fn type_url() -> ::prost::alloc::string::String {
+        "/hansard.cluster.v1.CheckHook".into()
+    }
+}
 /// Generated client implementations.
 pub mod edge_service_client {
     #![allow(
@@ -8773,6 +8880,278 @@ impl ::prost::Name for Subscriber {
     }
     fn type_url() -> ::prost::alloc::string::String {
         "/hansard.cluster.v1.Subscriber".into()
+    }
+}
+/// Identifies a webhook.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct HookKey {
+    /// The room.
+    #[prost(bytes = "bytes", tag = "1")]
+    pub room: ::prost::bytes::Bytes,
+    /// The webhook's id.
+    #[prost(bytes = "bytes", tag = "2")]
+    pub hook: ::prost::bytes::Bytes,
+}
+impl ::prost::Name for HookKey {
+    const NAME: &'static str = "HookKey";
+    const PACKAGE: &'static str = "hansard.cluster.v1";
+    fn full_name() -> ::prost::alloc::string::String {
+        "hansard.cluster.v1.HookKey".into()
+    }
+    fn type_url() -> ::prost::alloc::string::String {
+        "/hansard.cluster.v1.HookKey".into()
+    }
+}
+/// See ListDueHooks.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct ListDueHooksRequest {
+    /// The shard.
+    #[prost(bytes = "bytes", tag = "1")]
+    pub shard: ::prost::bytes::Bytes,
+    /// The `next` of the previous response. Unset for the first page.
+    #[prost(message, optional, tag = "2")]
+    pub after: ::core::option::Option<HookKey>,
+    /// If no webhook is due, the node may wait this many milliseconds for one before it responds.
+    #[prost(uint32, tag = "3")]
+    pub wait_ms: u32,
+}
+impl ::prost::Name for ListDueHooksRequest {
+    const NAME: &'static str = "ListDueHooksRequest";
+    const PACKAGE: &'static str = "hansard.cluster.v1";
+    fn full_name() -> ::prost::alloc::string::String {
+        "hansard.cluster.v1.ListDueHooksRequest".into()
+    }
+    fn type_url() -> ::prost::alloc::string::String {
+        "/hansard.cluster.v1.ListDueHooksRequest".into()
+    }
+}
+/// See ListDueHooks.
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct ListDueHooksResponse {
+    /// True if the responder leads the shard.
+    #[prost(bool, tag = "1")]
+    pub done: bool,
+    /// If `done` is false, the current leader; 0 if unknown.
+    #[prost(uint64, tag = "2")]
+    pub leader: u64,
+    /// The webhooks to claim now. The list can be empty even if there is another page.
+    #[prost(message, repeated, tag = "3")]
+    pub due: ::prost::alloc::vec::Vec<HookKey>,
+    /// The position of the next page. Unset on the last page.
+    #[prost(message, optional, tag = "4")]
+    pub next: ::core::option::Option<HookKey>,
+    /// Recent slash commands that are waiting, because their webhook is failing, paused or blocked.
+    #[prost(message, repeated, tag = "5")]
+    pub notices: ::prost::alloc::vec::Vec<HookNotice>,
+}
+impl ::prost::Name for ListDueHooksResponse {
+    const NAME: &'static str = "ListDueHooksResponse";
+    const PACKAGE: &'static str = "hansard.cluster.v1";
+    fn full_name() -> ::prost::alloc::string::String {
+        "hansard.cluster.v1.ListDueHooksResponse".into()
+    }
+    fn type_url() -> ::prost::alloc::string::String {
+        "/hansard.cluster.v1.ListDueHooksResponse".into()
+    }
+}
+/// A slash command whose sender should be told that it is not delivered yet. It may be listed more than once.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct HookNotice {
+    /// The room.
+    #[prost(bytes = "bytes", tag = "1")]
+    pub room: ::prost::bytes::Bytes,
+    /// The webhook's id.
+    #[prost(bytes = "bytes", tag = "2")]
+    pub hook: ::prost::bytes::Bytes,
+    /// The seq of the command's message.
+    #[prost(uint64, tag = "3")]
+    pub seq: u64,
+    /// See HookDelivery.response_token.
+    #[prost(string, tag = "4")]
+    pub response_token: ::prost::alloc::string::String,
+}
+impl ::prost::Name for HookNotice {
+    const NAME: &'static str = "HookNotice";
+    const PACKAGE: &'static str = "hansard.cluster.v1";
+    fn full_name() -> ::prost::alloc::string::String {
+        "hansard.cluster.v1.HookNotice".into()
+    }
+    fn type_url() -> ::prost::alloc::string::String {
+        "/hansard.cluster.v1.HookNotice".into()
+    }
+}
+/// See ClaimHook.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct ClaimHookRequest {
+    /// The shard.
+    #[prost(bytes = "bytes", tag = "1")]
+    pub shard: ::prost::bytes::Bytes,
+    /// The room.
+    #[prost(bytes = "bytes", tag = "2")]
+    pub room: ::prost::bytes::Bytes,
+    /// The webhook's id.
+    #[prost(bytes = "bytes", tag = "3")]
+    pub hook: ::prost::bytes::Bytes,
+    /// 16 random bytes that identify the lease. Use new bytes for each claim, and the same bytes for its retries.
+    #[prost(bytes = "bytes", tag = "4")]
+    pub worker: ::prost::bytes::Bytes,
+}
+impl ::prost::Name for ClaimHookRequest {
+    const NAME: &'static str = "ClaimHookRequest";
+    const PACKAGE: &'static str = "hansard.cluster.v1";
+    fn full_name() -> ::prost::alloc::string::String {
+        "hansard.cluster.v1.ClaimHookRequest".into()
+    }
+    fn type_url() -> ::prost::alloc::string::String {
+        "/hansard.cluster.v1.ClaimHookRequest".into()
+    }
+}
+/// See ClaimHook.
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct ClaimHookResponse {
+    /// True if the responder leads the shard.
+    #[prost(bool, tag = "1")]
+    pub done: bool,
+    /// If `done` is false, the current leader; 0 if unknown.
+    #[prost(uint64, tag = "2")]
+    pub leader: u64,
+    /// Unset if there is nothing to deliver now. The caller then holds no lease.
+    #[prost(message, optional, tag = "3")]
+    pub claim: ::core::option::Option<HookClaim>,
+}
+impl ::prost::Name for ClaimHookResponse {
+    const NAME: &'static str = "ClaimHookResponse";
+    const PACKAGE: &'static str = "hansard.cluster.v1";
+    fn full_name() -> ::prost::alloc::string::String {
+        "hansard.cluster.v1.ClaimHookResponse".into()
+    }
+    fn type_url() -> ::prost::alloc::string::String {
+        "/hansard.cluster.v1.ClaimHookResponse".into()
+    }
+}
+/// A lease on a webhook, and the events to deliver under it.
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct HookClaim {
+    /// Outgoing or command.
+    #[prost(enumeration = "super::super::v1::HookKind", tag = "1")]
+    pub kind: i32,
+    /// The receiver's URL. It may contain a secret, so it must not be logged.
+    #[prost(string, tag = "2")]
+    pub url: ::prost::alloc::string::String,
+    /// The 32 bytes that sign the requests.
+    #[prost(bytes = "bytes", tag = "3")]
+    pub signing_secret: ::prost::bytes::Bytes,
+    /// The networks, in CIDR notation, that may be reached although they are not public.
+    #[prost(string, repeated, tag = "4")]
+    pub networks: ::prost::alloc::vec::Vec<::prost::alloc::string::String>,
+    /// The command word, without the slash.
+    #[prost(string, tag = "5")]
+    pub command: ::prost::alloc::string::String,
+    /// The room's name.
+    #[prost(string, tag = "6")]
+    pub room_name: ::prost::alloc::string::String,
+    /// Between 1 and 32 events, in order.
+    #[prost(message, repeated, tag = "7")]
+    pub deliveries: ::prost::alloc::vec::Vec<HookDelivery>,
+    /// The `delivered_seq` to settle with once all the events are delivered.
+    #[prost(uint64, tag = "8")]
+    pub through_seq: u64,
+    /// The lease's length in milliseconds, counted from when the caller sent its request.
+    #[prost(uint32, tag = "9")]
+    pub lease_ms: u32,
+    /// The number of consecutive failures before this claim.
+    #[prost(uint32, tag = "10")]
+    pub failures: u32,
+}
+impl ::prost::Name for HookClaim {
+    const NAME: &'static str = "HookClaim";
+    const PACKAGE: &'static str = "hansard.cluster.v1";
+    fn full_name() -> ::prost::alloc::string::String {
+        "hansard.cluster.v1.HookClaim".into()
+    }
+    fn type_url() -> ::prost::alloc::string::String {
+        "/hansard.cluster.v1.HookClaim".into()
+    }
+}
+/// An event for a webhook's receiver.
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct HookDelivery {
+    /// A message, an edit or a deletion.
+    #[prost(message, optional, tag = "1")]
+    pub event: ::core::option::Option<super::super::v1::Event>,
+    /// The name of the event's sender.
+    #[prost(string, tag = "2")]
+    pub sender_name: ::prost::alloc::string::String,
+    /// The last segment of the path `/hooks/responses/TOKEN`, at which routers accept answers to this event.
+    #[prost(string, tag = "3")]
+    pub response_token: ::prost::alloc::string::String,
+}
+impl ::prost::Name for HookDelivery {
+    const NAME: &'static str = "HookDelivery";
+    const PACKAGE: &'static str = "hansard.cluster.v1";
+    fn full_name() -> ::prost::alloc::string::String {
+        "hansard.cluster.v1.HookDelivery".into()
+    }
+    fn type_url() -> ::prost::alloc::string::String {
+        "/hansard.cluster.v1.HookDelivery".into()
+    }
+}
+/// See SettleHook.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct SettleHookRequest {
+    /// The shard.
+    #[prost(bytes = "bytes", tag = "1")]
+    pub shard: ::prost::bytes::Bytes,
+    /// The room.
+    #[prost(bytes = "bytes", tag = "2")]
+    pub room: ::prost::bytes::Bytes,
+    /// The webhook's id.
+    #[prost(bytes = "bytes", tag = "3")]
+    pub hook: ::prost::bytes::Bytes,
+    /// See ClaimHookRequest.worker.
+    #[prost(bytes = "bytes", tag = "4")]
+    pub worker: ::prost::bytes::Bytes,
+    /// The claim's `through_seq` if all events were delivered, or else the seq of the first undelivered event minus 1.
+    #[prost(uint64, tag = "5")]
+    pub delivered_seq: u64,
+    /// The cause, if a delivery failed.
+    #[prost(enumeration = "super::super::v1::HookFailureCode", tag = "6")]
+    pub failure: i32,
+    /// The status of the failed delivery's response; 0 if there was none. 410 pauses the webhook.
+    #[prost(uint32, tag = "7")]
+    pub http_status: u32,
+    /// After a failure: the delay before the next claim, in milliseconds. At most 5 minutes are applied.
+    #[prost(uint32, tag = "8")]
+    pub retry_after_ms: u32,
+}
+impl ::prost::Name for SettleHookRequest {
+    const NAME: &'static str = "SettleHookRequest";
+    const PACKAGE: &'static str = "hansard.cluster.v1";
+    fn full_name() -> ::prost::alloc::string::String {
+        "hansard.cluster.v1.SettleHookRequest".into()
+    }
+    fn type_url() -> ::prost::alloc::string::String {
+        "/hansard.cluster.v1.SettleHookRequest".into()
+    }
+}
+/// See SettleHook.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct SettleHookResponse {
+    /// True if the responder leads the shard.
+    #[prost(bool, tag = "1")]
+    pub done: bool,
+    /// If `done` is false, the current leader; 0 if unknown.
+    #[prost(uint64, tag = "2")]
+    pub leader: u64,
+}
+impl ::prost::Name for SettleHookResponse {
+    const NAME: &'static str = "SettleHookResponse";
+    const PACKAGE: &'static str = "hansard.cluster.v1";
+    fn full_name() -> ::prost::alloc::string::String {
+        "hansard.cluster.v1.SettleHookResponse".into()
+    }
+    fn type_url() -> ::prost::alloc::string::String {
+        "/hansard.cluster.v1.SettleHookResponse".into()
     }
 }
 /// See ListReplicas.
@@ -10812,6 +11191,87 @@ pub mod record_service_client {
                 );
             self.inner.unary(req, path, codec).await
         }
+        /// Lists a shard's outgoing webhooks and slash commands that have events to deliver. The leader responds.
+        pub async fn list_due_hooks(
+            &mut self,
+            request: impl tonic::IntoRequest<super::ListDueHooksRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::ListDueHooksResponse>,
+            tonic::Status,
+        > {
+            self.inner
+                .ready()
+                .await
+                .map_err(|e| {
+                    tonic::Status::unknown(
+                        format!("Service was not ready: {}", e.into()),
+                    )
+                })?;
+            let codec = tonic_prost::ProstCodec::default();
+            let path = http::uri::PathAndQuery::from_static(
+                "/hansard.cluster.v1.RecordService/ListDueHooks",
+            );
+            let mut req = request.into_request();
+            req.extensions_mut()
+                .insert(
+                    GrpcMethod::new("hansard.cluster.v1.RecordService", "ListDueHooks"),
+                );
+            self.inner.unary(req, path, codec).await
+        }
+        /// Takes a lease on a webhook, and returns its next events. The audit log records them before they are returned.
+        pub async fn claim_hook(
+            &mut self,
+            request: impl tonic::IntoRequest<super::ClaimHookRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::ClaimHookResponse>,
+            tonic::Status,
+        > {
+            self.inner
+                .ready()
+                .await
+                .map_err(|e| {
+                    tonic::Status::unknown(
+                        format!("Service was not ready: {}", e.into()),
+                    )
+                })?;
+            let codec = tonic_prost::ProstCodec::default();
+            let path = http::uri::PathAndQuery::from_static(
+                "/hansard.cluster.v1.RecordService/ClaimHook",
+            );
+            let mut req = request.into_request();
+            req.extensions_mut()
+                .insert(
+                    GrpcMethod::new("hansard.cluster.v1.RecordService", "ClaimHook"),
+                );
+            self.inner.unary(req, path, codec).await
+        }
+        /// Advances a webhook's cursor, stores a failure, and releases the lease. The call is idempotent.
+        pub async fn settle_hook(
+            &mut self,
+            request: impl tonic::IntoRequest<super::SettleHookRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::SettleHookResponse>,
+            tonic::Status,
+        > {
+            self.inner
+                .ready()
+                .await
+                .map_err(|e| {
+                    tonic::Status::unknown(
+                        format!("Service was not ready: {}", e.into()),
+                    )
+                })?;
+            let codec = tonic_prost::ProstCodec::default();
+            let path = http::uri::PathAndQuery::from_static(
+                "/hansard.cluster.v1.RecordService/SettleHook",
+            );
+            let mut req = request.into_request();
+            req.extensions_mut()
+                .insert(
+                    GrpcMethod::new("hansard.cluster.v1.RecordService", "SettleHook"),
+                );
+            self.inner.unary(req, path, codec).await
+        }
     }
 }
 /// Generated server implementations.
@@ -11025,6 +11485,30 @@ pub mod record_service_server {
             request: tonic::Request<super::ReadSubscribersRequest>,
         ) -> std::result::Result<
             tonic::Response<super::ReadSubscribersResponse>,
+            tonic::Status,
+        >;
+        /// Lists a shard's outgoing webhooks and slash commands that have events to deliver. The leader responds.
+        async fn list_due_hooks(
+            &self,
+            request: tonic::Request<super::ListDueHooksRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::ListDueHooksResponse>,
+            tonic::Status,
+        >;
+        /// Takes a lease on a webhook, and returns its next events. The audit log records them before they are returned.
+        async fn claim_hook(
+            &self,
+            request: tonic::Request<super::ClaimHookRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::ClaimHookResponse>,
+            tonic::Status,
+        >;
+        /// Advances a webhook's cursor, stores a failure, and releases the lease. The call is idempotent.
+        async fn settle_hook(
+            &self,
+            request: tonic::Request<super::SettleHookRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::SettleHookResponse>,
             tonic::Status,
         >;
     }
@@ -12131,6 +12615,141 @@ pub mod record_service_server {
                     let inner = self.inner.clone();
                     let fut = async move {
                         let method = ReadSubscribersSvc(inner);
+                        let codec = tonic_prost::ProstCodec::default();
+                        let mut grpc = tonic::server::Grpc::new(codec)
+                            .apply_compression_config(
+                                accept_compression_encodings,
+                                send_compression_encodings,
+                            )
+                            .apply_max_message_size_config(
+                                max_decoding_message_size,
+                                max_encoding_message_size,
+                            );
+                        let res = grpc.unary(method, req).await;
+                        Ok(res)
+                    };
+                    Box::pin(fut)
+                }
+                "/hansard.cluster.v1.RecordService/ListDueHooks" => {
+                    #[allow(non_camel_case_types)]
+                    struct ListDueHooksSvc<T: RecordService>(pub Arc<T>);
+                    impl<
+                        T: RecordService,
+                    > tonic::server::UnaryService<super::ListDueHooksRequest>
+                    for ListDueHooksSvc<T> {
+                        type Response = super::ListDueHooksResponse;
+                        type Future = BoxFuture<
+                            tonic::Response<Self::Response>,
+                            tonic::Status,
+                        >;
+                        fn call(
+                            &mut self,
+                            request: tonic::Request<super::ListDueHooksRequest>,
+                        ) -> Self::Future {
+                            let inner = Arc::clone(&self.0);
+                            let fut = async move {
+                                <T as RecordService>::list_due_hooks(&inner, request).await
+                            };
+                            Box::pin(fut)
+                        }
+                    }
+                    let accept_compression_encodings = self.accept_compression_encodings;
+                    let send_compression_encodings = self.send_compression_encodings;
+                    let max_decoding_message_size = self.max_decoding_message_size;
+                    let max_encoding_message_size = self.max_encoding_message_size;
+                    let inner = self.inner.clone();
+                    let fut = async move {
+                        let method = ListDueHooksSvc(inner);
+                        let codec = tonic_prost::ProstCodec::default();
+                        let mut grpc = tonic::server::Grpc::new(codec)
+                            .apply_compression_config(
+                                accept_compression_encodings,
+                                send_compression_encodings,
+                            )
+                            .apply_max_message_size_config(
+                                max_decoding_message_size,
+                                max_encoding_message_size,
+                            );
+                        let res = grpc.unary(method, req).await;
+                        Ok(res)
+                    };
+                    Box::pin(fut)
+                }
+                "/hansard.cluster.v1.RecordService/ClaimHook" => {
+                    #[allow(non_camel_case_types)]
+                    struct ClaimHookSvc<T: RecordService>(pub Arc<T>);
+                    impl<
+                        T: RecordService,
+                    > tonic::server::UnaryService<super::ClaimHookRequest>
+                    for ClaimHookSvc<T> {
+                        type Response = super::ClaimHookResponse;
+                        type Future = BoxFuture<
+                            tonic::Response<Self::Response>,
+                            tonic::Status,
+                        >;
+                        fn call(
+                            &mut self,
+                            request: tonic::Request<super::ClaimHookRequest>,
+                        ) -> Self::Future {
+                            let inner = Arc::clone(&self.0);
+                            let fut = async move {
+                                <T as RecordService>::claim_hook(&inner, request).await
+                            };
+                            Box::pin(fut)
+                        }
+                    }
+                    let accept_compression_encodings = self.accept_compression_encodings;
+                    let send_compression_encodings = self.send_compression_encodings;
+                    let max_decoding_message_size = self.max_decoding_message_size;
+                    let max_encoding_message_size = self.max_encoding_message_size;
+                    let inner = self.inner.clone();
+                    let fut = async move {
+                        let method = ClaimHookSvc(inner);
+                        let codec = tonic_prost::ProstCodec::default();
+                        let mut grpc = tonic::server::Grpc::new(codec)
+                            .apply_compression_config(
+                                accept_compression_encodings,
+                                send_compression_encodings,
+                            )
+                            .apply_max_message_size_config(
+                                max_decoding_message_size,
+                                max_encoding_message_size,
+                            );
+                        let res = grpc.unary(method, req).await;
+                        Ok(res)
+                    };
+                    Box::pin(fut)
+                }
+                "/hansard.cluster.v1.RecordService/SettleHook" => {
+                    #[allow(non_camel_case_types)]
+                    struct SettleHookSvc<T: RecordService>(pub Arc<T>);
+                    impl<
+                        T: RecordService,
+                    > tonic::server::UnaryService<super::SettleHookRequest>
+                    for SettleHookSvc<T> {
+                        type Response = super::SettleHookResponse;
+                        type Future = BoxFuture<
+                            tonic::Response<Self::Response>,
+                            tonic::Status,
+                        >;
+                        fn call(
+                            &mut self,
+                            request: tonic::Request<super::SettleHookRequest>,
+                        ) -> Self::Future {
+                            let inner = Arc::clone(&self.0);
+                            let fut = async move {
+                                <T as RecordService>::settle_hook(&inner, request).await
+                            };
+                            Box::pin(fut)
+                        }
+                    }
+                    let accept_compression_encodings = self.accept_compression_encodings;
+                    let send_compression_encodings = self.send_compression_encodings;
+                    let max_decoding_message_size = self.max_decoding_message_size;
+                    let max_encoding_message_size = self.max_encoding_message_size;
+                    let inner = self.inner.clone();
+                    let fut = async move {
+                        let method = SettleHookSvc(inner);
                         let codec = tonic_prost::ProstCodec::default();
                         let mut grpc = tonic::server::Grpc::new(codec)
                             .apply_compression_config(

@@ -18,7 +18,8 @@ pub struct Event {
     /// Current kinds: room_created, message, edit, redaction, joined, left, invited, removed, role, owner_named, topic,
     /// reaction, reaction_ended, pinned, unpinned, erased, expired, file_judged, file_released, closed, room_restored,
     /// branch_linked, branch_rejoined, renamed, archived, unarchived, made_private, history_shared, history_unshared,
-    /// acknowledgement_asked, acknowledged, acknowledgement_reminded, posting_restricted, posting_opened, call_joined.
+    /// acknowledgement_asked, acknowledged, acknowledgement_reminded, posting_restricted, posting_opened, call_joined,
+    /// hook_added, hook_rotated, hook_resumed, hook_removed.
     /// Auditors also see scheduled, schedule_cancelled and schedule_failed.
     #[prost(string, tag = "4")]
     pub kind: ::prost::alloc::string::String,
@@ -34,9 +35,12 @@ pub struct Event {
     /// schedule_cancelled, schedule_failed: the seq of the `scheduled` entry.
     ///
     /// room_restored: the last seq before the lost range.
+    ///
+    /// hook_resumed: if undelivered messages were skipped, the last seq before them. hook_removed: the seq of the
+    /// `hook_added` entry.
     #[prost(uint64, tag = "7")]
     pub target_seq: u64,
-    /// invited, removed, role: the id of the affected user.
+    /// invited, removed, role: the id of the affected user. The hook kinds: the id of the webhook and its bot.
     #[prost(string, tag = "8")]
     pub person: ::prost::alloc::string::String,
     /// room_created, joined, invited, role: the user's new role.
@@ -114,6 +118,15 @@ pub struct Event {
     /// room_restored, after a failover: changes made in that office between this time and `time` may be lost.
     #[prost(message, optional, tag = "59")]
     pub lost_since: ::core::option::Option<::prost_types::Timestamp>,
+    /// hook_added: the kind of webhook.
+    #[prost(enumeration = "HookKind", tag = "60")]
+    pub hook_kind: i32,
+    /// hook_added, for a slash command: the command word, without the slash.
+    #[prost(string, tag = "61")]
+    pub hook_command: ::prost::alloc::string::String,
+    /// hook_added, for an outgoing webhook or a slash command: the host that receives the room's messages.
+    #[prost(string, tag = "62")]
+    pub hook_host: ::prost::alloc::string::String,
 }
 impl ::prost::Name for Event {
     const NAME: &'static str = "Event";
@@ -208,6 +221,43 @@ impl ::prost::Name for Gap {
     }
     fn type_url() -> ::prost::alloc::string::String {
         "/hansard.v1.Gap".into()
+    }
+}
+/// The kind of a webhook.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, ::prost::Enumeration)]
+#[repr(i32)]
+pub enum HookKind {
+    /// Not set.
+    Unspecified = 0,
+    /// Posts the requests that arrive at a secret URL.
+    Incoming = 1,
+    /// Sends the room's messages, edits and deletions to a URL.
+    Outgoing = 2,
+    /// A slash command: sends the messages that start with its command word to a URL.
+    Command = 3,
+}
+impl HookKind {
+    /// String value of the enum field names used in the ProtoBuf definition.
+    ///
+    /// The values are not transformed in any way and thus are considered stable
+    /// (if the ProtoBuf definition does not change) and safe for programmatic use.
+    pub fn as_str_name(&self) -> &'static str {
+        match self {
+            Self::Unspecified => "HOOK_KIND_UNSPECIFIED",
+            Self::Incoming => "HOOK_KIND_INCOMING",
+            Self::Outgoing => "HOOK_KIND_OUTGOING",
+            Self::Command => "HOOK_KIND_COMMAND",
+        }
+    }
+    /// Creates an enum from field names used in the ProtoBuf definition.
+    pub fn from_str_name(value: &str) -> ::core::option::Option<Self> {
+        match value {
+            "HOOK_KIND_UNSPECIFIED" => Some(Self::Unspecified),
+            "HOOK_KIND_INCOMING" => Some(Self::Incoming),
+            "HOOK_KIND_OUTGOING" => Some(Self::Outgoing),
+            "HOOK_KIND_COMMAND" => Some(Self::Command),
+            _ => None,
+        }
     }
 }
 /// A file's virus scan state.
@@ -27971,6 +28021,1024 @@ pub mod operator_service_server {
     /// Generated gRPC service name
     pub const SERVICE_NAME: &str = "hansard.v1.OperatorService";
     impl<T> tonic::server::NamedService for OperatorServiceServer<T> {
+        const NAME: &'static str = SERVICE_NAME;
+    }
+}
+/// A webhook or slash command. Its secret is never returned.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct Hook {
+    /// The webhook's id, which is also the user id of its bot.
+    #[prost(string, tag = "1")]
+    pub id: ::prost::alloc::string::String,
+    /// The room's id.
+    #[prost(string, tag = "2")]
+    pub room: ::prost::alloc::string::String,
+    /// The kind of webhook.
+    #[prost(enumeration = "HookKind", tag = "3")]
+    pub kind: i32,
+    /// The name of its bot.
+    #[prost(string, tag = "4")]
+    pub name: ::prost::alloc::string::String,
+    /// The id of the user who created it.
+    #[prost(string, tag = "5")]
+    pub creator: ::prost::alloc::string::String,
+    /// When it was created.
+    #[prost(message, optional, tag = "6")]
+    pub created: ::core::option::Option<::prost_types::Timestamp>,
+    /// True if its messages can notify users through mentions.
+    #[prost(bool, tag = "7")]
+    pub allow_mentions: bool,
+    /// For a slash command: the command word, without the slash.
+    #[prost(string, tag = "8")]
+    pub command: ::prost::alloc::string::String,
+    /// For an outgoing webhook or a slash command: the host that receives the messages.
+    #[prost(string, tag = "9")]
+    pub host: ::prost::alloc::string::String,
+    /// Only for its creator, while they own the room: the URL that receives the messages.
+    #[prost(string, tag = "10")]
+    pub url: ::prost::alloc::string::String,
+    /// For owners only: the current state.
+    #[prost(enumeration = "HookState", tag = "11")]
+    pub state: i32,
+    /// For owners only: the seq up to which all messages are delivered or skipped. 0 for an incoming webhook.
+    #[prost(uint64, tag = "12")]
+    pub delivered_seq: u64,
+    /// For owners only: the latest failure. Absent if a delivery has succeeded since.
+    #[prost(message, optional, tag = "13")]
+    pub last_failure: ::core::option::Option<HookFailure>,
+}
+impl ::prost::Name for Hook {
+    const NAME: &'static str = "Hook";
+    const PACKAGE: &'static str = "hansard.v1";
+    fn full_name() -> ::prost::alloc::string::String {
+        "hansard.v1.Hook".into()
+    }
+    fn type_url() -> ::prost::alloc::string::String {
+        "/hansard.v1.Hook".into()
+    }
+}
+/// A failed delivery. The receiver's response body is never stored.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct HookFailure {
+    /// The cause.
+    #[prost(enumeration = "HookFailureCode", tag = "1")]
+    pub code: i32,
+    /// The status of the receiver's response; 0 if there was none.
+    #[prost(uint32, tag = "2")]
+    pub http_status: u32,
+    /// When the delivery failed.
+    #[prost(message, optional, tag = "3")]
+    pub time: ::core::option::Option<::prost_types::Timestamp>,
+    /// The number of consecutive failures.
+    #[prost(uint32, tag = "4")]
+    pub attempts: u32,
+}
+impl ::prost::Name for HookFailure {
+    const NAME: &'static str = "HookFailure";
+    const PACKAGE: &'static str = "hansard.v1";
+    fn full_name() -> ::prost::alloc::string::String {
+        "hansard.v1.HookFailure".into()
+    }
+    fn type_url() -> ::prost::alloc::string::String {
+        "/hansard.v1.HookFailure".into()
+    }
+}
+/// See CreateHook.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct CreateHookRequest {
+    /// The idempotency key, unique per caller. Reuse it for every retry, with the same secret.
+    #[prost(string, tag = "1")]
+    pub request_id: ::prost::alloc::string::String,
+    /// The room's id.
+    #[prost(string, tag = "2")]
+    pub room: ::prost::alloc::string::String,
+    /// The kind of webhook.
+    #[prost(enumeration = "HookKind", tag = "3")]
+    pub kind: i32,
+    /// The name of its bot, which members see as the sender. At most 128 bytes.
+    #[prost(string, tag = "4")]
+    pub name: ::prost::alloc::string::String,
+    /// For an incoming webhook: the SHA-256 of a secret of 32 random bytes that the client generates and keeps. The
+    /// webhook's path is `/hooks/`, followed by the room's id and the secret in lower-case hexadecimal.
+    #[prost(bytes = "bytes", tag = "5")]
+    pub secret_hash: ::prost::bytes::Bytes,
+    /// For an outgoing webhook or a slash command: 32 random bytes that sign each request (Standard Webhooks). The
+    /// receiver's library takes them as `whsec_`, followed by the bytes in base64.
+    #[prost(bytes = "bytes", tag = "6")]
+    pub signing_secret: ::prost::bytes::Bytes,
+    /// For an outgoing webhook or a slash command: the URL that receives the messages. At most 2,048 bytes, without a user
+    /// name, password or fragment. The policy must list its host under `webhook_targets`.
+    #[prost(string, tag = "7")]
+    pub url: ::prost::alloc::string::String,
+    /// For a slash command: the command word, without the slash. At most 32 lower-case ASCII letters, digits, hyphens and
+    /// underscores, starting with a letter. It must be unique in the room.
+    #[prost(string, tag = "8")]
+    pub command: ::prost::alloc::string::String,
+    /// Lets the webhook's messages notify users through mentions.
+    #[prost(bool, tag = "9")]
+    pub allow_mentions: bool,
+}
+impl ::prost::Name for CreateHookRequest {
+    const NAME: &'static str = "CreateHookRequest";
+    const PACKAGE: &'static str = "hansard.v1";
+    fn full_name() -> ::prost::alloc::string::String {
+        "hansard.v1.CreateHookRequest".into()
+    }
+    fn type_url() -> ::prost::alloc::string::String {
+        "/hansard.v1.CreateHookRequest".into()
+    }
+}
+/// See CreateHook.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct CreateHookResponse {
+    /// The new webhook.
+    #[prost(message, optional, tag = "1")]
+    pub hook: ::core::option::Option<Hook>,
+}
+impl ::prost::Name for CreateHookResponse {
+    const NAME: &'static str = "CreateHookResponse";
+    const PACKAGE: &'static str = "hansard.v1";
+    fn full_name() -> ::prost::alloc::string::String {
+        "hansard.v1.CreateHookResponse".into()
+    }
+    fn type_url() -> ::prost::alloc::string::String {
+        "/hansard.v1.CreateHookResponse".into()
+    }
+}
+/// See ListHooks.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct ListHooksRequest {
+    /// The room's id.
+    #[prost(string, tag = "1")]
+    pub room: ::prost::alloc::string::String,
+}
+impl ::prost::Name for ListHooksRequest {
+    const NAME: &'static str = "ListHooksRequest";
+    const PACKAGE: &'static str = "hansard.v1";
+    fn full_name() -> ::prost::alloc::string::String {
+        "hansard.v1.ListHooksRequest".into()
+    }
+    fn type_url() -> ::prost::alloc::string::String {
+        "/hansard.v1.ListHooksRequest".into()
+    }
+}
+/// See ListHooks.
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct ListHooksResponse {
+    /// At most 20 webhooks, oldest first.
+    #[prost(message, repeated, tag = "1")]
+    pub hooks: ::prost::alloc::vec::Vec<Hook>,
+}
+impl ::prost::Name for ListHooksResponse {
+    const NAME: &'static str = "ListHooksResponse";
+    const PACKAGE: &'static str = "hansard.v1";
+    fn full_name() -> ::prost::alloc::string::String {
+        "hansard.v1.ListHooksResponse".into()
+    }
+    fn type_url() -> ::prost::alloc::string::String {
+        "/hansard.v1.ListHooksResponse".into()
+    }
+}
+/// See RotateHook.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct RotateHookRequest {
+    /// The idempotency key, unique per caller. Reuse it for every retry, with the same secret.
+    #[prost(string, tag = "1")]
+    pub request_id: ::prost::alloc::string::String,
+    /// The room's id.
+    #[prost(string, tag = "2")]
+    pub room: ::prost::alloc::string::String,
+    /// The webhook's id.
+    #[prost(string, tag = "3")]
+    pub hook: ::prost::alloc::string::String,
+    /// For an incoming webhook: see CreateHookRequest.secret_hash.
+    #[prost(bytes = "bytes", tag = "4")]
+    pub secret_hash: ::prost::bytes::Bytes,
+    /// For an outgoing webhook or a slash command: see CreateHookRequest.signing_secret.
+    #[prost(bytes = "bytes", tag = "5")]
+    pub signing_secret: ::prost::bytes::Bytes,
+}
+impl ::prost::Name for RotateHookRequest {
+    const NAME: &'static str = "RotateHookRequest";
+    const PACKAGE: &'static str = "hansard.v1";
+    fn full_name() -> ::prost::alloc::string::String {
+        "hansard.v1.RotateHookRequest".into()
+    }
+    fn type_url() -> ::prost::alloc::string::String {
+        "/hansard.v1.RotateHookRequest".into()
+    }
+}
+/// See RotateHook.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct RotateHookResponse {
+    /// The seq of the `hook_rotated` event.
+    #[prost(uint64, tag = "1")]
+    pub seq: u64,
+}
+impl ::prost::Name for RotateHookResponse {
+    const NAME: &'static str = "RotateHookResponse";
+    const PACKAGE: &'static str = "hansard.v1";
+    fn full_name() -> ::prost::alloc::string::String {
+        "hansard.v1.RotateHookResponse".into()
+    }
+    fn type_url() -> ::prost::alloc::string::String {
+        "/hansard.v1.RotateHookResponse".into()
+    }
+}
+/// See ResumeHook.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct ResumeHookRequest {
+    /// The idempotency key, unique per caller. Reuse it for every retry.
+    #[prost(string, tag = "1")]
+    pub request_id: ::prost::alloc::string::String,
+    /// The room's id.
+    #[prost(string, tag = "2")]
+    pub room: ::prost::alloc::string::String,
+    /// The webhook's id.
+    #[prost(string, tag = "3")]
+    pub hook: ::prost::alloc::string::String,
+    /// Skips all messages that are not delivered yet.
+    #[prost(bool, tag = "4")]
+    pub skip: bool,
+}
+impl ::prost::Name for ResumeHookRequest {
+    const NAME: &'static str = "ResumeHookRequest";
+    const PACKAGE: &'static str = "hansard.v1";
+    fn full_name() -> ::prost::alloc::string::String {
+        "hansard.v1.ResumeHookRequest".into()
+    }
+    fn type_url() -> ::prost::alloc::string::String {
+        "/hansard.v1.ResumeHookRequest".into()
+    }
+}
+/// See ResumeHook.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct ResumeHookResponse {
+    /// The seq of the `hook_resumed` event.
+    #[prost(uint64, tag = "1")]
+    pub seq: u64,
+}
+impl ::prost::Name for ResumeHookResponse {
+    const NAME: &'static str = "ResumeHookResponse";
+    const PACKAGE: &'static str = "hansard.v1";
+    fn full_name() -> ::prost::alloc::string::String {
+        "hansard.v1.ResumeHookResponse".into()
+    }
+    fn type_url() -> ::prost::alloc::string::String {
+        "/hansard.v1.ResumeHookResponse".into()
+    }
+}
+/// See RevokeHook.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct RevokeHookRequest {
+    /// The idempotency key, unique per caller. Reuse it for every retry.
+    #[prost(string, tag = "1")]
+    pub request_id: ::prost::alloc::string::String,
+    /// The room's id.
+    #[prost(string, tag = "2")]
+    pub room: ::prost::alloc::string::String,
+    /// The webhook's id.
+    #[prost(string, tag = "3")]
+    pub hook: ::prost::alloc::string::String,
+}
+impl ::prost::Name for RevokeHookRequest {
+    const NAME: &'static str = "RevokeHookRequest";
+    const PACKAGE: &'static str = "hansard.v1";
+    fn full_name() -> ::prost::alloc::string::String {
+        "hansard.v1.RevokeHookRequest".into()
+    }
+    fn type_url() -> ::prost::alloc::string::String {
+        "/hansard.v1.RevokeHookRequest".into()
+    }
+}
+/// See RevokeHook.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct RevokeHookResponse {
+    /// The seq of the `hook_removed` event.
+    #[prost(uint64, tag = "1")]
+    pub seq: u64,
+}
+impl ::prost::Name for RevokeHookResponse {
+    const NAME: &'static str = "RevokeHookResponse";
+    const PACKAGE: &'static str = "hansard.v1";
+    fn full_name() -> ::prost::alloc::string::String {
+        "hansard.v1.RevokeHookResponse".into()
+    }
+    fn type_url() -> ::prost::alloc::string::String {
+        "/hansard.v1.RevokeHookResponse".into()
+    }
+}
+/// The state of a webhook.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, ::prost::Enumeration)]
+#[repr(i32)]
+pub enum HookState {
+    /// Not set, because the caller is not an owner of the room.
+    Unspecified = 0,
+    /// The webhook works.
+    Active = 1,
+    /// The latest delivery failed, and will be retried.
+    Failing = 2,
+    /// Nothing is delivered until an owner calls ResumeHook, for example because the receiver responded with status 410.
+    Paused = 3,
+    /// The policy no longer allows the URL. Delivery continues from the same point once it does.
+    Blocked = 4,
+    /// The webhook's bot has no access: it was removed or suspended, its owner is deactivated, or the room is closed.
+    NoAccess = 5,
+    /// The secret was revoked together with its bot's tokens, for example by a restore. RotateHook sets a new one.
+    SecretRevoked = 6,
+}
+impl HookState {
+    /// String value of the enum field names used in the ProtoBuf definition.
+    ///
+    /// The values are not transformed in any way and thus are considered stable
+    /// (if the ProtoBuf definition does not change) and safe for programmatic use.
+    pub fn as_str_name(&self) -> &'static str {
+        match self {
+            Self::Unspecified => "HOOK_STATE_UNSPECIFIED",
+            Self::Active => "HOOK_STATE_ACTIVE",
+            Self::Failing => "HOOK_STATE_FAILING",
+            Self::Paused => "HOOK_STATE_PAUSED",
+            Self::Blocked => "HOOK_STATE_BLOCKED",
+            Self::NoAccess => "HOOK_STATE_NO_ACCESS",
+            Self::SecretRevoked => "HOOK_STATE_SECRET_REVOKED",
+        }
+    }
+    /// Creates an enum from field names used in the ProtoBuf definition.
+    pub fn from_str_name(value: &str) -> ::core::option::Option<Self> {
+        match value {
+            "HOOK_STATE_UNSPECIFIED" => Some(Self::Unspecified),
+            "HOOK_STATE_ACTIVE" => Some(Self::Active),
+            "HOOK_STATE_FAILING" => Some(Self::Failing),
+            "HOOK_STATE_PAUSED" => Some(Self::Paused),
+            "HOOK_STATE_BLOCKED" => Some(Self::Blocked),
+            "HOOK_STATE_NO_ACCESS" => Some(Self::NoAccess),
+            "HOOK_STATE_SECRET_REVOKED" => Some(Self::SecretRevoked),
+            _ => None,
+        }
+    }
+}
+/// The cause of a failed delivery.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, ::prost::Enumeration)]
+#[repr(i32)]
+pub enum HookFailureCode {
+    /// Not set.
+    Unspecified = 0,
+    /// The host name could not be resolved.
+    Dns = 1,
+    /// The host has an address that is not public, and that the policy does not allow.
+    AddressNotAllowed = 2,
+    /// The connection could not be opened, or broke.
+    Connection = 3,
+    /// The TLS handshake failed, for example because the certificate is not trusted.
+    Tls = 4,
+    /// The receiver did not respond in time.
+    Timeout = 5,
+    /// The receiver responded with a redirect, which is never followed.
+    Redirect = 6,
+    /// The receiver responded with an error status.
+    HttpStatus = 7,
+    /// The receiver's answer could not be posted, because no router accepted it.
+    AnswerNotPosted = 8,
+}
+impl HookFailureCode {
+    /// String value of the enum field names used in the ProtoBuf definition.
+    ///
+    /// The values are not transformed in any way and thus are considered stable
+    /// (if the ProtoBuf definition does not change) and safe for programmatic use.
+    pub fn as_str_name(&self) -> &'static str {
+        match self {
+            Self::Unspecified => "HOOK_FAILURE_CODE_UNSPECIFIED",
+            Self::Dns => "HOOK_FAILURE_CODE_DNS",
+            Self::AddressNotAllowed => "HOOK_FAILURE_CODE_ADDRESS_NOT_ALLOWED",
+            Self::Connection => "HOOK_FAILURE_CODE_CONNECTION",
+            Self::Tls => "HOOK_FAILURE_CODE_TLS",
+            Self::Timeout => "HOOK_FAILURE_CODE_TIMEOUT",
+            Self::Redirect => "HOOK_FAILURE_CODE_REDIRECT",
+            Self::HttpStatus => "HOOK_FAILURE_CODE_HTTP_STATUS",
+            Self::AnswerNotPosted => "HOOK_FAILURE_CODE_ANSWER_NOT_POSTED",
+        }
+    }
+    /// Creates an enum from field names used in the ProtoBuf definition.
+    pub fn from_str_name(value: &str) -> ::core::option::Option<Self> {
+        match value {
+            "HOOK_FAILURE_CODE_UNSPECIFIED" => Some(Self::Unspecified),
+            "HOOK_FAILURE_CODE_DNS" => Some(Self::Dns),
+            "HOOK_FAILURE_CODE_ADDRESS_NOT_ALLOWED" => Some(Self::AddressNotAllowed),
+            "HOOK_FAILURE_CODE_CONNECTION" => Some(Self::Connection),
+            "HOOK_FAILURE_CODE_TLS" => Some(Self::Tls),
+            "HOOK_FAILURE_CODE_TIMEOUT" => Some(Self::Timeout),
+            "HOOK_FAILURE_CODE_REDIRECT" => Some(Self::Redirect),
+            "HOOK_FAILURE_CODE_HTTP_STATUS" => Some(Self::HttpStatus),
+            "HOOK_FAILURE_CODE_ANSWER_NOT_POSTED" => Some(Self::AnswerNotPosted),
+            _ => None,
+        }
+    }
+}
+/// Generated client implementations.
+pub mod hook_service_client {
+    #![allow(
+        unused_variables,
+        dead_code,
+        missing_docs,
+        clippy::wildcard_imports,
+        clippy::let_unit_value,
+    )]
+    use tonic::codegen::*;
+    use tonic::codegen::http::Uri;
+    /// Manages a room's webhooks. Each webhook acts as its own bot, which belongs to the creator and is a member of the
+    /// room.
+    #[derive(Debug, Clone)]
+    pub struct HookServiceClient<T> {
+        inner: tonic::client::Grpc<T>,
+    }
+    impl<T> HookServiceClient<T>
+    where
+        T: tonic::client::GrpcService<tonic::body::Body>,
+        T::Error: Into<StdError>,
+        T::ResponseBody: Body<Data = Bytes> + std::marker::Send + 'static,
+        <T::ResponseBody as Body>::Error: Into<StdError> + std::marker::Send,
+    {
+        pub fn new(inner: T) -> Self {
+            let inner = tonic::client::Grpc::new(inner);
+            Self { inner }
+        }
+        pub fn with_origin(inner: T, origin: Uri) -> Self {
+            let inner = tonic::client::Grpc::with_origin(inner, origin);
+            Self { inner }
+        }
+        pub fn with_interceptor<F>(
+            inner: T,
+            interceptor: F,
+        ) -> HookServiceClient<InterceptedService<T, F>>
+        where
+            F: tonic::service::Interceptor,
+            T::ResponseBody: Default,
+            T: tonic::codegen::Service<
+                http::Request<tonic::body::Body>,
+                Response = http::Response<
+                    <T as tonic::client::GrpcService<tonic::body::Body>>::ResponseBody,
+                >,
+            >,
+            <T as tonic::codegen::Service<
+                http::Request<tonic::body::Body>,
+            >>::Error: Into<StdError> + std::marker::Send + std::marker::Sync,
+        {
+            HookServiceClient::new(InterceptedService::new(inner, interceptor))
+        }
+        /// Compress requests with the given encoding.
+        ///
+        /// This requires the server to support it otherwise it might respond with an
+        /// error.
+        #[must_use]
+        pub fn send_compressed(mut self, encoding: CompressionEncoding) -> Self {
+            self.inner = self.inner.send_compressed(encoding);
+            self
+        }
+        /// Enable decompressing responses.
+        #[must_use]
+        pub fn accept_compressed(mut self, encoding: CompressionEncoding) -> Self {
+            self.inner = self.inner.accept_compressed(encoding);
+            self
+        }
+        /// Limits the maximum size of a decoded message.
+        ///
+        /// Default: `4MB`
+        #[must_use]
+        pub fn max_decoding_message_size(mut self, limit: usize) -> Self {
+            self.inner = self.inner.max_decoding_message_size(limit);
+            self
+        }
+        /// Limits the maximum size of an encoded message.
+        ///
+        /// Default: `usize::MAX`
+        #[must_use]
+        pub fn max_encoding_message_size(mut self, limit: usize) -> Self {
+            self.inner = self.inner.max_encoding_message_size(limit);
+            self
+        }
+        /// Creates a webhook and its bot. Only the room's owners can do this. A room has at most 20 webhooks, and direct
+        /// messages and branches have none.
+        pub async fn create_hook(
+            &mut self,
+            request: impl tonic::IntoRequest<super::CreateHookRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::CreateHookResponse>,
+            tonic::Status,
+        > {
+            self.inner
+                .ready()
+                .await
+                .map_err(|e| {
+                    tonic::Status::unknown(
+                        format!("Service was not ready: {}", e.into()),
+                    )
+                })?;
+            let codec = tonic_prost::ProstCodec::default();
+            let path = http::uri::PathAndQuery::from_static(
+                "/hansard.v1.HookService/CreateHook",
+            );
+            let mut req = request.into_request();
+            req.extensions_mut()
+                .insert(GrpcMethod::new("hansard.v1.HookService", "CreateHook"));
+            self.inner.unary(req, path, codec).await
+        }
+        /// Lists a room's webhooks. Any member can do this, but only owners see delivery details.
+        pub async fn list_hooks(
+            &mut self,
+            request: impl tonic::IntoRequest<super::ListHooksRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::ListHooksResponse>,
+            tonic::Status,
+        > {
+            self.inner
+                .ready()
+                .await
+                .map_err(|e| {
+                    tonic::Status::unknown(
+                        format!("Service was not ready: {}", e.into()),
+                    )
+                })?;
+            let codec = tonic_prost::ProstCodec::default();
+            let path = http::uri::PathAndQuery::from_static(
+                "/hansard.v1.HookService/ListHooks",
+            );
+            let mut req = request.into_request();
+            req.extensions_mut()
+                .insert(GrpcMethod::new("hansard.v1.HookService", "ListHooks"));
+            self.inner.unary(req, path, codec).await
+        }
+        /// Replaces a webhook's secret. The old secret stops working immediately. Only the room's owners can do this.
+        pub async fn rotate_hook(
+            &mut self,
+            request: impl tonic::IntoRequest<super::RotateHookRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::RotateHookResponse>,
+            tonic::Status,
+        > {
+            self.inner
+                .ready()
+                .await
+                .map_err(|e| {
+                    tonic::Status::unknown(
+                        format!("Service was not ready: {}", e.into()),
+                    )
+                })?;
+            let codec = tonic_prost::ProstCodec::default();
+            let path = http::uri::PathAndQuery::from_static(
+                "/hansard.v1.HookService/RotateHook",
+            );
+            let mut req = request.into_request();
+            req.extensions_mut()
+                .insert(GrpcMethod::new("hansard.v1.HookService", "RotateHook"));
+            self.inner.unary(req, path, codec).await
+        }
+        /// Resumes a paused webhook, or retries a failing one now. Only the room's owners can do this.
+        pub async fn resume_hook(
+            &mut self,
+            request: impl tonic::IntoRequest<super::ResumeHookRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::ResumeHookResponse>,
+            tonic::Status,
+        > {
+            self.inner
+                .ready()
+                .await
+                .map_err(|e| {
+                    tonic::Status::unknown(
+                        format!("Service was not ready: {}", e.into()),
+                    )
+                })?;
+            let codec = tonic_prost::ProstCodec::default();
+            let path = http::uri::PathAndQuery::from_static(
+                "/hansard.v1.HookService/ResumeHook",
+            );
+            let mut req = request.into_request();
+            req.extensions_mut()
+                .insert(GrpcMethod::new("hansard.v1.HookService", "ResumeHook"));
+            self.inner.unary(req, path, codec).await
+        }
+        /// Deletes a webhook, and removes its bot from the room. Its messages remain. Only the room's owners can do this.
+        pub async fn revoke_hook(
+            &mut self,
+            request: impl tonic::IntoRequest<super::RevokeHookRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::RevokeHookResponse>,
+            tonic::Status,
+        > {
+            self.inner
+                .ready()
+                .await
+                .map_err(|e| {
+                    tonic::Status::unknown(
+                        format!("Service was not ready: {}", e.into()),
+                    )
+                })?;
+            let codec = tonic_prost::ProstCodec::default();
+            let path = http::uri::PathAndQuery::from_static(
+                "/hansard.v1.HookService/RevokeHook",
+            );
+            let mut req = request.into_request();
+            req.extensions_mut()
+                .insert(GrpcMethod::new("hansard.v1.HookService", "RevokeHook"));
+            self.inner.unary(req, path, codec).await
+        }
+    }
+}
+/// Generated server implementations.
+pub mod hook_service_server {
+    #![allow(
+        unused_variables,
+        dead_code,
+        missing_docs,
+        clippy::wildcard_imports,
+        clippy::let_unit_value,
+    )]
+    use tonic::codegen::*;
+    /// Generated trait containing gRPC methods that should be implemented for use with HookServiceServer.
+    #[async_trait]
+    pub trait HookService: std::marker::Send + std::marker::Sync + 'static {
+        /// Creates a webhook and its bot. Only the room's owners can do this. A room has at most 20 webhooks, and direct
+        /// messages and branches have none.
+        async fn create_hook(
+            &self,
+            request: tonic::Request<super::CreateHookRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::CreateHookResponse>,
+            tonic::Status,
+        >;
+        /// Lists a room's webhooks. Any member can do this, but only owners see delivery details.
+        async fn list_hooks(
+            &self,
+            request: tonic::Request<super::ListHooksRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::ListHooksResponse>,
+            tonic::Status,
+        >;
+        /// Replaces a webhook's secret. The old secret stops working immediately. Only the room's owners can do this.
+        async fn rotate_hook(
+            &self,
+            request: tonic::Request<super::RotateHookRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::RotateHookResponse>,
+            tonic::Status,
+        >;
+        /// Resumes a paused webhook, or retries a failing one now. Only the room's owners can do this.
+        async fn resume_hook(
+            &self,
+            request: tonic::Request<super::ResumeHookRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::ResumeHookResponse>,
+            tonic::Status,
+        >;
+        /// Deletes a webhook, and removes its bot from the room. Its messages remain. Only the room's owners can do this.
+        async fn revoke_hook(
+            &self,
+            request: tonic::Request<super::RevokeHookRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::RevokeHookResponse>,
+            tonic::Status,
+        >;
+    }
+    /// Manages a room's webhooks. Each webhook acts as its own bot, which belongs to the creator and is a member of the
+    /// room.
+    #[derive(Debug)]
+    pub struct HookServiceServer<T> {
+        inner: Arc<T>,
+        accept_compression_encodings: EnabledCompressionEncodings,
+        send_compression_encodings: EnabledCompressionEncodings,
+        max_decoding_message_size: Option<usize>,
+        max_encoding_message_size: Option<usize>,
+    }
+    impl<T> HookServiceServer<T> {
+        pub fn new(inner: T) -> Self {
+            Self::from_arc(Arc::new(inner))
+        }
+        pub fn from_arc(inner: Arc<T>) -> Self {
+            Self {
+                inner,
+                accept_compression_encodings: Default::default(),
+                send_compression_encodings: Default::default(),
+                max_decoding_message_size: None,
+                max_encoding_message_size: None,
+            }
+        }
+        pub fn with_interceptor<F>(
+            inner: T,
+            interceptor: F,
+        ) -> InterceptedService<Self, F>
+        where
+            F: tonic::service::Interceptor,
+        {
+            InterceptedService::new(Self::new(inner), interceptor)
+        }
+        /// Enable decompressing requests with the given encoding.
+        #[must_use]
+        pub fn accept_compressed(mut self, encoding: CompressionEncoding) -> Self {
+            self.accept_compression_encodings.enable(encoding);
+            self
+        }
+        /// Compress responses with the given encoding, if the client supports it.
+        #[must_use]
+        pub fn send_compressed(mut self, encoding: CompressionEncoding) -> Self {
+            self.send_compression_encodings.enable(encoding);
+            self
+        }
+        /// Limits the maximum size of a decoded message.
+        ///
+        /// Default: `4MB`
+        #[must_use]
+        pub fn max_decoding_message_size(mut self, limit: usize) -> Self {
+            self.max_decoding_message_size = Some(limit);
+            self
+        }
+        /// Limits the maximum size of an encoded message.
+        ///
+        /// Default: `usize::MAX`
+        #[must_use]
+        pub fn max_encoding_message_size(mut self, limit: usize) -> Self {
+            self.max_encoding_message_size = Some(limit);
+            self
+        }
+    }
+    impl<T, B> tonic::codegen::Service<http::Request<B>> for HookServiceServer<T>
+    where
+        T: HookService,
+        B: Body + std::marker::Send + 'static,
+        B::Error: Into<StdError> + std::marker::Send + 'static,
+    {
+        type Response = http::Response<tonic::body::Body>;
+        type Error = std::convert::Infallible;
+        type Future = BoxFuture<Self::Response, Self::Error>;
+        fn poll_ready(
+            &mut self,
+            _cx: &mut Context<'_>,
+        ) -> Poll<std::result::Result<(), Self::Error>> {
+            Poll::Ready(Ok(()))
+        }
+        fn call(&mut self, req: http::Request<B>) -> Self::Future {
+            match req.uri().path() {
+                "/hansard.v1.HookService/CreateHook" => {
+                    #[allow(non_camel_case_types)]
+                    struct CreateHookSvc<T: HookService>(pub Arc<T>);
+                    impl<
+                        T: HookService,
+                    > tonic::server::UnaryService<super::CreateHookRequest>
+                    for CreateHookSvc<T> {
+                        type Response = super::CreateHookResponse;
+                        type Future = BoxFuture<
+                            tonic::Response<Self::Response>,
+                            tonic::Status,
+                        >;
+                        fn call(
+                            &mut self,
+                            request: tonic::Request<super::CreateHookRequest>,
+                        ) -> Self::Future {
+                            let inner = Arc::clone(&self.0);
+                            let fut = async move {
+                                <T as HookService>::create_hook(&inner, request).await
+                            };
+                            Box::pin(fut)
+                        }
+                    }
+                    let accept_compression_encodings = self.accept_compression_encodings;
+                    let send_compression_encodings = self.send_compression_encodings;
+                    let max_decoding_message_size = self.max_decoding_message_size;
+                    let max_encoding_message_size = self.max_encoding_message_size;
+                    let inner = self.inner.clone();
+                    let fut = async move {
+                        let method = CreateHookSvc(inner);
+                        let codec = tonic_prost::ProstCodec::default();
+                        let mut grpc = tonic::server::Grpc::new(codec)
+                            .apply_compression_config(
+                                accept_compression_encodings,
+                                send_compression_encodings,
+                            )
+                            .apply_max_message_size_config(
+                                max_decoding_message_size,
+                                max_encoding_message_size,
+                            );
+                        let res = grpc.unary(method, req).await;
+                        Ok(res)
+                    };
+                    Box::pin(fut)
+                }
+                "/hansard.v1.HookService/ListHooks" => {
+                    #[allow(non_camel_case_types)]
+                    struct ListHooksSvc<T: HookService>(pub Arc<T>);
+                    impl<
+                        T: HookService,
+                    > tonic::server::UnaryService<super::ListHooksRequest>
+                    for ListHooksSvc<T> {
+                        type Response = super::ListHooksResponse;
+                        type Future = BoxFuture<
+                            tonic::Response<Self::Response>,
+                            tonic::Status,
+                        >;
+                        fn call(
+                            &mut self,
+                            request: tonic::Request<super::ListHooksRequest>,
+                        ) -> Self::Future {
+                            let inner = Arc::clone(&self.0);
+                            let fut = async move {
+                                <T as HookService>::list_hooks(&inner, request).await
+                            };
+                            Box::pin(fut)
+                        }
+                    }
+                    let accept_compression_encodings = self.accept_compression_encodings;
+                    let send_compression_encodings = self.send_compression_encodings;
+                    let max_decoding_message_size = self.max_decoding_message_size;
+                    let max_encoding_message_size = self.max_encoding_message_size;
+                    let inner = self.inner.clone();
+                    let fut = async move {
+                        let method = ListHooksSvc(inner);
+                        let codec = tonic_prost::ProstCodec::default();
+                        let mut grpc = tonic::server::Grpc::new(codec)
+                            .apply_compression_config(
+                                accept_compression_encodings,
+                                send_compression_encodings,
+                            )
+                            .apply_max_message_size_config(
+                                max_decoding_message_size,
+                                max_encoding_message_size,
+                            );
+                        let res = grpc.unary(method, req).await;
+                        Ok(res)
+                    };
+                    Box::pin(fut)
+                }
+                "/hansard.v1.HookService/RotateHook" => {
+                    #[allow(non_camel_case_types)]
+                    struct RotateHookSvc<T: HookService>(pub Arc<T>);
+                    impl<
+                        T: HookService,
+                    > tonic::server::UnaryService<super::RotateHookRequest>
+                    for RotateHookSvc<T> {
+                        type Response = super::RotateHookResponse;
+                        type Future = BoxFuture<
+                            tonic::Response<Self::Response>,
+                            tonic::Status,
+                        >;
+                        fn call(
+                            &mut self,
+                            request: tonic::Request<super::RotateHookRequest>,
+                        ) -> Self::Future {
+                            let inner = Arc::clone(&self.0);
+                            let fut = async move {
+                                <T as HookService>::rotate_hook(&inner, request).await
+                            };
+                            Box::pin(fut)
+                        }
+                    }
+                    let accept_compression_encodings = self.accept_compression_encodings;
+                    let send_compression_encodings = self.send_compression_encodings;
+                    let max_decoding_message_size = self.max_decoding_message_size;
+                    let max_encoding_message_size = self.max_encoding_message_size;
+                    let inner = self.inner.clone();
+                    let fut = async move {
+                        let method = RotateHookSvc(inner);
+                        let codec = tonic_prost::ProstCodec::default();
+                        let mut grpc = tonic::server::Grpc::new(codec)
+                            .apply_compression_config(
+                                accept_compression_encodings,
+                                send_compression_encodings,
+                            )
+                            .apply_max_message_size_config(
+                                max_decoding_message_size,
+                                max_encoding_message_size,
+                            );
+                        let res = grpc.unary(method, req).await;
+                        Ok(res)
+                    };
+                    Box::pin(fut)
+                }
+                "/hansard.v1.HookService/ResumeHook" => {
+                    #[allow(non_camel_case_types)]
+                    struct ResumeHookSvc<T: HookService>(pub Arc<T>);
+                    impl<
+                        T: HookService,
+                    > tonic::server::UnaryService<super::ResumeHookRequest>
+                    for ResumeHookSvc<T> {
+                        type Response = super::ResumeHookResponse;
+                        type Future = BoxFuture<
+                            tonic::Response<Self::Response>,
+                            tonic::Status,
+                        >;
+                        fn call(
+                            &mut self,
+                            request: tonic::Request<super::ResumeHookRequest>,
+                        ) -> Self::Future {
+                            let inner = Arc::clone(&self.0);
+                            let fut = async move {
+                                <T as HookService>::resume_hook(&inner, request).await
+                            };
+                            Box::pin(fut)
+                        }
+                    }
+                    let accept_compression_encodings = self.accept_compression_encodings;
+                    let send_compression_encodings = self.send_compression_encodings;
+                    let max_decoding_message_size = self.max_decoding_message_size;
+                    let max_encoding_message_size = self.max_encoding_message_size;
+                    let inner = self.inner.clone();
+                    let fut = async move {
+                        let method = ResumeHookSvc(inner);
+                        let codec = tonic_prost::ProstCodec::default();
+                        let mut grpc = tonic::server::Grpc::new(codec)
+                            .apply_compression_config(
+                                accept_compression_encodings,
+                                send_compression_encodings,
+                            )
+                            .apply_max_message_size_config(
+                                max_decoding_message_size,
+                                max_encoding_message_size,
+                            );
+                        let res = grpc.unary(method, req).await;
+                        Ok(res)
+                    };
+                    Box::pin(fut)
+                }
+                "/hansard.v1.HookService/RevokeHook" => {
+                    #[allow(non_camel_case_types)]
+                    struct RevokeHookSvc<T: HookService>(pub Arc<T>);
+                    impl<
+                        T: HookService,
+                    > tonic::server::UnaryService<super::RevokeHookRequest>
+                    for RevokeHookSvc<T> {
+                        type Response = super::RevokeHookResponse;
+                        type Future = BoxFuture<
+                            tonic::Response<Self::Response>,
+                            tonic::Status,
+                        >;
+                        fn call(
+                            &mut self,
+                            request: tonic::Request<super::RevokeHookRequest>,
+                        ) -> Self::Future {
+                            let inner = Arc::clone(&self.0);
+                            let fut = async move {
+                                <T as HookService>::revoke_hook(&inner, request).await
+                            };
+                            Box::pin(fut)
+                        }
+                    }
+                    let accept_compression_encodings = self.accept_compression_encodings;
+                    let send_compression_encodings = self.send_compression_encodings;
+                    let max_decoding_message_size = self.max_decoding_message_size;
+                    let max_encoding_message_size = self.max_encoding_message_size;
+                    let inner = self.inner.clone();
+                    let fut = async move {
+                        let method = RevokeHookSvc(inner);
+                        let codec = tonic_prost::ProstCodec::default();
+                        let mut grpc = tonic::server::Grpc::new(codec)
+                            .apply_compression_config(
+                                accept_compression_encodings,
+                                send_compression_encodings,
+                            )
+                            .apply_max_message_size_config(
+                                max_decoding_message_size,
+                                max_encoding_message_size,
+                            );
+                        let res = grpc.unary(method, req).await;
+                        Ok(res)
+                    };
+                    Box::pin(fut)
+                }
+                _ => {
+                    Box::pin(async move {
+                        let mut response = http::Response::new(
+                            tonic::body::Body::default(),
+                        );
+                        let headers = response.headers_mut();
+                        headers
+                            .insert(
+                                tonic::Status::GRPC_STATUS,
+                                (tonic::Code::Unimplemented as i32).into(),
+                            );
+                        headers
+                            .insert(
+                                http::header::CONTENT_TYPE,
+                                tonic::metadata::GRPC_CONTENT_TYPE,
+                            );
+                        Ok(response)
+                    })
+                }
+            }
+        }
+    }
+    impl<T> Clone for HookServiceServer<T> {
+        fn clone(&self) -> Self {
+            let inner = self.inner.clone();
+            Self {
+                inner,
+                accept_compression_encodings: self.accept_compression_encodings,
+                send_compression_encodings: self.send_compression_encodings,
+                max_decoding_message_size: self.max_decoding_message_size,
+                max_encoding_message_size: self.max_encoding_message_size,
+            }
+        }
+    }
+    /// Generated gRPC service name
+    pub const SERVICE_NAME: &str = "hansard.v1.HookService";
+    impl<T> tonic::server::NamedService for HookServiceServer<T> {
         const NAME: &'static str = SERVICE_NAME;
     }
 }

@@ -687,3 +687,23 @@ impl Unary for v1::InviteGuestRequest {
     type Response = v1::InviteGuestResponse;
     const PATH: &'static str = "hansard.v1.OperatorService/InviteGuest";
 }
+impl Unary for v1::CreateHookRequest {
+    type Response = v1::CreateHookResponse;
+    const PATH: &'static str = "hansard.v1.HookService/CreateHook";
+}
+impl Unary for v1::ListHooksRequest {
+    type Response = v1::ListHooksResponse;
+    const PATH: &'static str = "hansard.v1.HookService/ListHooks";
+}
+impl Unary for v1::RotateHookRequest {
+    type Response = v1::RotateHookResponse;
+    const PATH: &'static str = "hansard.v1.HookService/RotateHook";
+}
+impl Unary for v1::ResumeHookRequest {
+    type Response = v1::ResumeHookResponse;
+    const PATH: &'static str = "hansard.v1.HookService/ResumeHook";
+}
+impl Unary for v1::RevokeHookRequest {
+    type Response = v1::RevokeHookResponse;
+    const PATH: &'static str = "hansard.v1.HookService/RevokeHook";
+}
