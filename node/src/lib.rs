@@ -18,6 +18,7 @@ mod discovery;
 mod drain_turns;
 mod error;
 mod fanout;
+mod hooks;
 mod incarnations;
 mod inspect;
 mod jobs;

@@ -16,6 +16,7 @@ use prometheus_client::{
 
 use crate::{counters::Counters, placement::leaders, raft::service::Stores, state::Node};
 
+mod hooks;
 mod office;
 mod peers;
 mod shard_capacity;
@@ -139,6 +140,7 @@ impl Collector for NodeState {
         peers::encode(&node.member, &mut encoder)?;
         office::encode(&node.member, &mut encoder)?;
         shard_capacity::encode(&node, &mut encoder)?;
+        hooks::encode(&node, &mut encoder)?;
         workers::encode(&node, &mut encoder)?;
         workers::searches(&node, &mut encoder)?;
         workers::search_coverage(&node, &mut encoder)?;

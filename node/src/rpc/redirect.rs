@@ -67,10 +67,10 @@ macro_rules! impl_redirect {
 }
 
 impl_redirect! {
-    ChangePushResponse ClaimRemindersResponse CountSendingResponse JudgeFileResponse ListAddresseesResponse
-    ListAttachedResponse ListRemindedResponse ListUnsaidFilesResponse ListUnsaidResponse MailResetResponse
-    MoveCursorResponse NoteDigestResponse NoteExportResponse ProposeMetaResponse ReadCursorsResponse
-    ReadIndexResponse ReadMessagesResponse ReadWaitingResponse
+    ChangePushResponse ClaimHookResponse ClaimRemindersResponse CountSendingResponse JudgeFileResponse
+    ListAddresseesResponse ListAttachedResponse ListDueHooksResponse ListRemindedResponse ListUnsaidFilesResponse
+    ListUnsaidResponse MailResetResponse MoveCursorResponse NoteDigestResponse NoteExportResponse ProposeMetaResponse
+    ReadCursorsResponse ReadIndexResponse ReadMessagesResponse ReadWaitingResponse SettleHookResponse
 }
 
 /// Redirects the caller to `leader`. An unknown leader is sent as 0.

@@ -11,6 +11,7 @@ use hansard_failpoint::{self as failpoint, Point};
 use hansard_storage::Store;
 
 use super::error::{ProposeError, unreadable};
+use super::hook_marks::HookMarks;
 use super::office::home_guard::HomeGuard;
 use super::office::lease::LeaseState;
 use super::office::offsite_ack::{POLL_INTERVAL, ProvisionalIndex};
@@ -45,6 +46,7 @@ pub struct ShardHandle {
     /// A random secret that is hashed with the request id to sample messages for review, so that a client cannot choose
     /// an id that evades sampling.
     pub(super) sampling_key: Arc<OnceLock<[u8; 16]>>,
+    pub(crate) hook_marks: Arc<HookMarks>,
 }
 
 impl Deref for ShardHandle {
@@ -80,6 +82,7 @@ impl ShardHandle {
             rules,
             room_policy,
             sampling_key,
+            hook_marks: Arc::default(),
         }
     }
 

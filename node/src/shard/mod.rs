@@ -15,6 +15,7 @@ mod commands;
 mod enforcement;
 mod error;
 mod handle;
+mod hook_marks;
 mod host;
 mod jobs;
 mod meta;

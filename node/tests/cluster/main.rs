@@ -4,6 +4,7 @@
 #![allow(clippy::disallowed_methods, reason = "the tasks of a test end with it")]
 
 mod harness;
+mod hook_fixture;
 mod link;
 mod router;
 mod wan_link;
@@ -18,6 +19,7 @@ mod drain_turns;
 mod failover;
 mod feeds;
 mod homes;
+mod hooks;
 mod incarnations;
 mod isolated_office;
 mod keys;

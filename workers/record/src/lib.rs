@@ -9,6 +9,7 @@ mod export;
 mod files;
 mod follow;
 mod held_messages;
+mod hooks;
 mod link;
 mod locations;
 mod parts;

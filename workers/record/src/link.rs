@@ -83,7 +83,8 @@ pub(crate) struct Shared {
 #[derive(Default)]
 struct State {
     locations: ShardLocations,
-    clients: BTreeMap<String, Client>,
+    /// The shared connections, by address and lane. See [`Shared::at_leader_on`].
+    clients: BTreeMap<(String, usize), Client>,
 }
 
 impl Record {
@@ -301,12 +302,17 @@ impl Shared {
     }
 
     fn client(&self, address: &str) -> Result<Client, RecordError> {
+        self.client_on(0, address)
+    }
+
+    fn client_on(&self, lane: usize, address: &str) -> Result<Client, RecordError> {
+        let key = (address.to_owned(), lane);
         let mut state = self.state.lock().unwrap_or_else(PoisonError::into_inner);
-        if let Some(client) = state.clients.get(address) {
+        if let Some(client) = state.clients.get(&key) {
             return Ok(client.clone());
         }
         let client = self.connect(address)?;
-        state.clients.insert(address.to_owned(), client.clone());
+        state.clients.insert(key, client.clone());
         Ok(client)
     }
 
@@ -372,12 +378,26 @@ impl Shared {
     where
         F: Future<Output = Result<Result<T, u64>, Status>>,
     {
+        self.at_leader_on(0, shard, call).await
+    }
+
+    /// Like `at_leader`, on one of several connections to the node. Calls that wait for a long time use lanes above 0,
+    /// so that they do not use up the streams of other calls.
+    pub(crate) async fn at_leader_on<T, F>(
+        &self,
+        lane: usize,
+        shard: ShardId,
+        call: impl Fn(Client) -> F,
+    ) -> Result<T, RecordError>
+    where
+        F: Future<Output = Result<Result<T, u64>, Status>>,
+    {
         let until = Instant::now() + self.config.retry_timeout;
         let (mut address, mut tries) = (self.locations().leader_candidate(shard, 0), 0);
         loop {
             let why = match &address {
                 None => format!("shard {shard} has no known leader"),
-                Some(at) => match tokio::time::timeout(RESPONSE_TIMEOUT, call(self.client(at)?)).await {
+                Some(at) => match tokio::time::timeout(RESPONSE_TIMEOUT, call(self.client_on(lane, at)?)).await {
                     Ok(Ok(Ok(value))) => return Ok(value),
                     Ok(Ok(Err(leader))) => {
                         let next = self.locations().address(leader).map(str::to_owned).filter(|next| next != at);

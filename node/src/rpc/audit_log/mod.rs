@@ -4,6 +4,7 @@ mod cursors;
 mod digest;
 mod exports;
 mod files;
+mod hooks;
 mod placement;
 mod push;
 mod search;
@@ -221,6 +222,30 @@ impl RecordService for Record {
     ) -> Result<Response<wire::ClaimRemindersResponse>, Status> {
         self.admit(&request)?;
         redirect::respond(digest::claim_reminders(&self.0, request.get_ref()).await)
+    }
+
+    async fn list_due_hooks(
+        &self,
+        request: Request<wire::ListDueHooksRequest>,
+    ) -> Result<Response<wire::ListDueHooksResponse>, Status> {
+        self.admit_reader(&request, &request.get_ref().shard)?;
+        redirect::respond(hooks::list_due(&self.0, request.get_ref()).await)
+    }
+
+    async fn claim_hook(
+        &self,
+        request: Request<wire::ClaimHookRequest>,
+    ) -> Result<Response<wire::ClaimHookResponse>, Status> {
+        self.admit_reader(&request, &request.get_ref().shard)?;
+        redirect::respond(hooks::claim(&self.0, request.get_ref()).await)
+    }
+
+    async fn settle_hook(
+        &self,
+        request: Request<wire::SettleHookRequest>,
+    ) -> Result<Response<wire::SettleHookResponse>, Status> {
+        self.admit_reader(&request, &request.get_ref().shard)?;
+        redirect::respond(hooks::settle(&self.0, request.get_ref()).await)
     }
 
     async fn note_export(

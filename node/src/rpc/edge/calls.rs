@@ -17,7 +17,7 @@ use super::{
     identity::{accounts, deferrals, ownerless_bots, people},
     legacy,
     reads::{self, ReadContext, batch::Confirmed},
-    rooms::{branches, claims, history, lookups},
+    rooms::{branches, claims, history, hooks, lookups},
 };
 use crate::{
     meta, office,
@@ -78,6 +78,10 @@ async fn dispatch(node: &Arc<Node>, call: wire::NodeCall, confirmed: Confirmed) 
         }
         Call::CountLeavers(params) => {
             return coordination::count_deprovisioned(node, principal, params).await.map(Outcome::Leavers);
+        }
+        Call::ResolveHook(params) => {
+            let shard = addressed_shard(node, &view, &call)?;
+            return Box::pin(hooks::resolve(node, &shard, params)).await.map(Outcome::ResolvedHook);
         }
         Call::ReadCredentials(params) if ShardId::from_slice(&call.shard).is_ok_and(|shard| shard != ShardId::META) => {
             return deferrals::session(node, &addressed_shard(node, &view, &call)?, params)
@@ -166,6 +170,7 @@ async fn in_shard(node: &Arc<Node>, shard: &ShardHandle, principal: Principal, c
         Call::Claim(params) => claims::claim(node, shard, principal, params).await,
         Call::ReuseRoom(params) => claims::reuse_room(node, shard, principal, params).await,
         Call::FindOutcome(params) => claims::find_outcome(shard, principal, params).await,
+        Call::CheckHook(params) => Box::pin(hooks::check(node, shard, principal, params)).await.map(Outcome::Done),
         Call::ReportRefusals(report) => report_refusals(node, shard, principal, report).await,
         Call::ReadHistory(params) => history::read(node, shard, principal, params).await.map(Outcome::History),
         Call::ReadFile(params) => history::read_file(shard, principal, params).await.map(Outcome::File),

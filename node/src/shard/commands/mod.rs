@@ -3,6 +3,7 @@
 
 mod branches;
 mod containment;
+mod hooks;
 mod internal;
 mod message_effects;
 mod prepare;

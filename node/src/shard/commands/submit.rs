@@ -1,6 +1,6 @@
 //! The path of a user's request: admission, authorisation against the policy, and the proposal.
 
-use hansard_domain::level::GOVERNED_CONTENT;
+use hansard_domain::level::{GOVERNED_CONTENT, HOOKS};
 use hansard_domain::read::{self, failover};
 use hansard_domain::{Action, Content, Facts, Outcome, Refusal, RuleId};
 use hansard_failpoint::{self as failpoint, Point};
@@ -16,6 +16,7 @@ use crate::shard::request::{ProposeRequest, unstamped};
 impl ShardHandle {
     /// The fast path: proposes immediately if cached facts permit the request, and calls `respond` with the outcome.
     /// Otherwise returns both arguments, for the caller to use [`ShardHandle::submit`].
+    #[expect(clippy::result_large_err, reason = "boxing the request would allocate on the write path")]
     pub fn submit_cached<A>(&self, request: ProposeRequest, respond: A) -> Result<(), (ProposeRequest, A)>
     where
         A: FnOnce(Result<Outcome, ProposeError>) + Send + 'static,
@@ -55,6 +56,18 @@ impl ShardHandle {
         let Some(content) = content else {
             return self.refuse(&request, Refusal::InvalidContent).await;
         };
+        match request.action {
+            Action::AddHook { person, .. } if self.level() >= HOOKS => {
+                if let Some(outcome) = Box::pin(self.refuse_foreign_account(&request, person)).await? {
+                    return Ok(outcome);
+                }
+            }
+            // A webhook's bot is invited as soon as it exists. The policy must see its account, to know its segments.
+            Action::Invite { person, .. } if self.rules.version() > 0 => {
+                Box::pin(self.wait_for_account(person)).await?;
+            }
+            _ => {}
+        }
         let action = self.without_lost_thread(request.action)?;
         if content.mentions.is_some() || content.groups.is_some() {
             return Box::pin(self.submit_with_mentions(ProposeRequest { action, ..request }, content)).await;
@@ -99,6 +112,10 @@ impl ShardHandle {
         match decide(actor, &action, &content, &Facts { meeting, ..self.facts_for(epoch, &request, &facts) }) {
             Ok(permit) => {
                 let mut item = permitted(&permit, request);
+                if self.has_barred_target(&action, &content) {
+                    item.rule = RuleId::HookTargetIsBarred.number();
+                    return self.put(item).await;
+                }
                 let barred = self.check_files(epoch, &rows, (actor, &action), &content).map_err(unreadable)?;
                 if let Some(note) = barred {
                     item.rule = RuleId::FilesAreBarred.number();

@@ -8,7 +8,7 @@ use std::hash::{DefaultHasher, Hash, Hasher};
 
 use hansard_domain::meta::compliance::policy::{ContentAction, Segments};
 use hansard_domain::{
-    Action, Content, Decided, Facts, Outcome, PersonId, Refusal, RequestId, Review, RoomId, RuleId, read,
+    Action, Content, Decided, Facts, HookUrl, Outcome, PersonId, Refusal, RequestId, Review, RoomId, RuleId, read,
 };
 use hansard_policy::decide;
 use hansard_policy::rules::Screen;
@@ -40,7 +40,11 @@ impl ShardHandle {
     ) -> Result<Option<String>, StoreError> {
         let Some(screen) = self.rules.screen() else { return Ok(None) };
         let Some(room) = item.action.place().filter(|_| Screen::applies_to(&item.action)) else { return Ok(None) };
-        let found = screen.find(content);
+        // Members see the host of a webhook's URL, and under a wildcard target its creator chooses the host.
+        let found = match content.url.as_ref().and_then(|url| url.parse::<HookUrl>().ok()) {
+            Some(url) => screen.find(&Content { host: Some(url.authority()), ..content.clone() }),
+            None => screen.find(content),
+        };
         if !found.is_empty() {
             let writer = self.rules.segments_of(&[item.actor])?[0];
             let matters = |readers| screen.evaluate(&found, writer, readers).is_some();

@@ -28,7 +28,7 @@ const UPDATES_CAPACITY: usize = 64;
 const MAX_CHANGES: usize = 16_384;
 
 /// The users whose segments may have changed. An empty list means that a new policy was activated.
-pub(in crate::shard) type AffectedUsers = Arc<Vec<PersonId>>;
+pub(crate) type AffectedUsers = Arc<Vec<PersonId>>;
 
 /// The active policy and its cache of users' segments, shared by all shards of a node.
 pub(crate) struct Rules {
@@ -139,7 +139,7 @@ impl Rules {
         *self.screen.write().unwrap_or_else(PoisonError::into_inner) = screen.map(Arc::new);
     }
 
-    pub(in crate::shard) fn updates(&self) -> broadcast::Receiver<AffectedUsers> {
+    pub(crate) fn updates(&self) -> broadcast::Receiver<AffectedUsers> {
         self.updates.subscribe()
     }
 

@@ -216,7 +216,7 @@ pub(crate) async fn read_internal<T: Send + 'static>(
         .await
 }
 
-pub(super) fn view(person: domain::PersonView) -> wire::PersonView {
+pub(crate) fn view(person: domain::PersonView) -> wire::PersonView {
     wire::PersonView {
         person: bytes(person.person),
         epoch: person.epoch.epoch,

@@ -85,7 +85,11 @@ pub(crate) async fn find_outcome(
         action: Action::decode(&params.action).map_err(|_| invalid("invalid action"))?,
         content: params.content.clone(),
     };
-    Ok(match shard.find_outcome(&retry, params.generated_link).await.map_err(reply::proposing)? {
+    let found = match params.any_content {
+        true => shard.find_any_outcome(&retry).await,
+        false => shard.find_outcome(&retry, params.generated_link).await,
+    };
+    Ok(match found.map_err(reply::proposing)? {
         Some(first) => Outcome::Proposed(wire::Proposed {
             provisional: shard.provisional_index().is_provisional(),
             ..convert::proposed(first)?

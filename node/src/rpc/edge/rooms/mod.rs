@@ -1,7 +1,8 @@
-//! Handles calls about the rooms of one shard: proposals, history, claims and branches.
+//! Handles calls about the rooms of one shard: proposals, history, claims, webhooks and branches.
 
 pub(super) mod branches;
 pub(super) mod claims;
 pub(super) mod history;
+pub(super) mod hooks;
 pub(super) mod lookups;
 pub(super) mod proposals;
