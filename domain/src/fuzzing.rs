@@ -16,6 +16,7 @@ use crate::lookup::mark::Mark;
 use crate::meta;
 use crate::meta::compliance::throttle;
 use crate::model::acknowledgement::{AckQuota, AckRequest, Acknowledgement};
+use crate::model::hook::Hook;
 use crate::model::member::Member;
 use crate::model::reactions::{decode_kinds, decode_own, encode_kinds, encode_own};
 use crate::model::room::Room;
@@ -102,6 +103,7 @@ pub fn row(table: Table, key: &[u8], bytes: &Bytes) -> Result<Vec<u8>, CodecErro
         Table::AckRequest => AckRequest::decode(bytes)?.encode(),
         Table::Acknowledgement => Acknowledgement::decode(bytes)?.encode(),
         Table::AckQuota => AckQuota::decode(bytes)?.encode(),
+        Table::Hook => Hook::decode(bytes)?.encode(),
         Table::Review => ReviewItem::decode(bytes)?.encode(),
         Table::OfficeState => OfficeState::decode(bytes)?.encode(),
         Table::Cut => Partition::decode(bytes)?.encode(),

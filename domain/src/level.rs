@@ -45,7 +45,7 @@ pub const LEVELS: &[Level] = &[
     },
     Level {
         release: Release { major: 0, minor: 4 },
-        summary: "strict mode for offices; failovers that report their loss and hold scheduled messages; recovery from a lost office's disks; encrypted backups; token revocations that stop scheduled messages; profile histories; erasure of profiles, room names and topics; added, weighted and confined shards",
+        summary: "strict mode for offices; failovers that report their loss and hold scheduled messages; recovery from a lost office's disks; encrypted backups; token revocations that stop scheduled messages; profile histories; erasure of profiles, room names and topics; added, weighted and confined shards; webhooks and slash commands",
     },
     // The next level goes here. Its features either say `since 5` in their table, or check the current level.
 ];
@@ -144,6 +144,9 @@ pub const UNLIMITED_REVOCATIONS: u64 = 4;
 
 /// The first level at which an approval request records its requester's operator claim, if their sign-in did not.
 pub const REQUESTS_RECORD_CLAIMS: u64 = 4;
+
+/// The first level with webhooks and slash commands.
+pub const HOOKS: u64 = 4;
 
 /// The newest level that this program supports.
 pub const NEWEST: u64 = LEVELS.len() as u64;

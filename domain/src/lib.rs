@@ -29,7 +29,7 @@ mod store;
 pub use audit_log::{record, restored};
 pub use base::{bug, ids, kind, matching, part, refusal, stored_text};
 pub use crypto::{envelope, tree};
-pub use model::{content, entry, file, room};
+pub use model::{content, entry, file, hook, room};
 pub use proposal::{command, outcome};
 pub use read::office;
 pub use rules::authorize;
@@ -39,11 +39,13 @@ pub use audit_log::event::{ContentState, EventRow};
 pub use audit_log::event_block::{Secret, decode_events, secrets};
 pub use audit_log::record::Header;
 pub use base::bug::Bug;
+pub use base::hook_url::{HookUrl, Host, UrlError};
 pub use base::ids::{
     ClusterId, CollectionId, CredentialId, ErasureId, FileId, GroupId, HoldId, IdError, NodeId, PersonId, RequestId,
     RoomId, ScopeId, ShardId, TokenHash,
 };
 pub use base::kind::Kind;
+pub use base::network::{Network, NetworkError};
 pub use base::refusal::{Refusal, RefusalKind};
 pub use base::wire::CodecError;
 pub use crypto::envelope::{Body, Commitment, Envelope, Salt};

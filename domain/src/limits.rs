@@ -303,3 +303,27 @@ pub const STOP_LIFE_US: i64 = 24 * 3_600 * 1_000_000;
 pub const CONTACTS_AT_ONCE: usize = 5_000;
 /// Pending contact requests: more than approvers would work through.
 pub const MAX_CONTACT_REQUESTS: u64 = 10_000;
+/// Webhooks and slash commands per room. An incoming request is compared with each of the room's secrets.
+pub const MAX_HOOKS: usize = 20;
+/// Bytes in a slash command's word, which users type.
+pub const MAX_HOOK_COMMAND_BYTES: usize = 32;
+/// Bytes in a webhook's URL: the length that common servers and proxies accept.
+pub const MAX_HOOK_URL_BYTES: usize = 2_048;
+/// Bytes in the host and port of a webhook's URL.
+pub const MAX_HOOK_HOST_BYTES: usize = MAX_HOST_BYTES + ":65535".len();
+/// Bytes in the word for a kind of webhook.
+pub const MAX_HOOK_KIND_BYTES: usize = 16;
+/// Webhook targets per policy. Every claim is checked against all of them.
+pub const MAX_HOOK_TARGETS: usize = 200;
+/// Networks per webhook target. Every claim carries them to the worker.
+pub const MAX_TARGET_NETWORKS: usize = 32;
+/// Events per claim of a webhook. Their texts fit in one response.
+pub const MAX_HOOK_DELIVERIES: usize = 32;
+/// Entries that one claim examines, which bounds the time for which it occupies a reader thread.
+pub const MAX_HOOK_SCAN: usize = 512;
+/// Seconds for which a claim excludes other workers. A webhook waits this long if its worker crashes.
+pub const HOOK_LEASE_S: i64 = 30;
+/// Seconds between attempts at a failing delivery, and so the longest delay after a receiver recovers.
+pub const MAX_HOOK_BACKOFF_S: i64 = 300;
+/// Seconds for which a response URL is valid: half an hour, as receivers that were written for Slack expect.
+pub const HOOK_RESPONSE_S: i64 = 1_800;

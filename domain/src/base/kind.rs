@@ -294,6 +294,16 @@ kinds! {
     ShardOpened = 144, "shard_opened";
     /// An operator changed a shard's share of new rooms and users.
     ShardWeightSet = 147, "shard_weight_set";
+    /// An owner added a webhook or a slash command.
+    HookAdded = 240, "hook_added";
+    /// An owner replaced a webhook's secret.
+    HookRotated = 241, "hook_rotated";
+    /// An owner resumed a webhook. If there is a target, the undelivered events after that seq were skipped.
+    HookResumed = 242, "hook_resumed";
+    /// An owner revoked the webhook that the target added.
+    HookRemoved = 243, "hook_removed";
+    /// Events of a room were released for delivery to a webhook's receiver, or were withheld from it.
+    HookSent = 244, "hook_sent";
 }
 
 impl Kind {
@@ -335,6 +345,7 @@ impl Kind {
                     | Self::ReactionEnded
                     | Self::Removed
                     | Self::Scheduled
+                    | Self::HookAdded
             )
     }
 

@@ -2,9 +2,11 @@
 
 mod added_slot;
 pub mod bug;
+pub(crate) mod hook_url;
 pub mod ids;
 pub mod kind;
 pub mod matching;
+pub(crate) mod network;
 pub mod part;
 pub mod refusal;
 pub mod stored_text;

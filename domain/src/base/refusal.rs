@@ -209,6 +209,13 @@ refusals! {
     TooFewNodesAtSites = 147, "TOO_FEW_NODES_AT_SITES", FailedPrecondition, "a confined shard needs an active node at each of its sites, and three in total: check the site names with `hansard cluster status`, or add nodes there";
     /// The request would store content of a confined room at another site.
     RoomConfined = 148, "ROOM_CONFINED", FailedPrecondition, "this room's content must stay at certain sites, and this request would store it elsewhere: send to the room itself when it is reachable";
+    /// Also the refusal for a wrong secret, so that a caller cannot probe for webhooks.
+    HookUnknown = 210, "HOOK_UNKNOWN", NotFound, "the webhook does not exist or has been revoked: see `hansard hook list`";
+    TooManyHooks = 211, "TOO_MANY_HOOKS", ResourceExhausted, "the room has reached its limit of 20 webhooks and slash commands: revoke one first";
+    CommandTaken = 212, "COMMAND_TAKEN", AlreadyExists, "the room already has a slash command with this word: choose another word, or revoke that command";
+    HookTargetNotAllowed = 213, "HOOK_TARGET_NOT_ALLOWED", PermissionDenied, "the policy does not allow webhooks to this URL's host, port or scheme: ask an operator to add it to `[[webhook_targets]]`";
+    BadHookCommand = 214, "BAD_HOOK_COMMAND", InvalidArgument, "a command word starts with one of a-z, and has at most 32 of the characters a-z, 0-9, `-` and `_`";
+    BadHookUrl = 215, "BAD_HOOK_URL", InvalidArgument, "the URL must be an http or https URL of at most 2,048 ASCII characters, without a user name, password or fragment";
     FileBarred = 114, "FILE_BARRED", PermissionDenied, "company policy does not allow you to send this file to this room";
 }
 

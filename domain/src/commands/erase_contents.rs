@@ -7,7 +7,7 @@ use std::collections::BTreeSet;
 
 use crate::audit_log::event::{ContentState, EventRow};
 use crate::base::kind::Kind;
-use crate::commands::{mention, pin, react, reply};
+use crate::commands::{hook, mention, pin, react, reply};
 use crate::crypto::envelope::Body;
 use crate::stage::{RoomAt, Stage};
 use crate::store::dyn_rows::ReadFailed;
@@ -43,6 +43,9 @@ pub(crate) fn entries(
             && let Some(message) = row.target
         {
             react::forget(stage, room, message, seq)?;
+        }
+        if row.kind == Kind::HookAdded {
+            hook::erase(stage, room, seq, &row)?;
         }
         if is_message && was_shown {
             reply::redact(stage, room, seq, &row)?;

@@ -6,7 +6,7 @@ use crate::base::bug::{self, Bug};
 use crate::base::ids::PersonId;
 use crate::base::kind::Kind;
 use crate::base::refusal::Refusal;
-use crate::crypto::envelope::{Body, Commitment, Envelope};
+use crate::crypto::envelope::{Body, Commitment, Envelope, Salt};
 use crate::dedup::Fingerprint;
 use crate::level::{COMMITMENTS_ONLY, GOVERNED_CONTENT};
 use crate::model::content::Content;
@@ -35,6 +35,7 @@ pub(crate) mod erase_contents;
 mod file_verdict;
 mod forget_marks;
 mod hide;
+mod hook;
 mod inbox;
 mod invite;
 mod join;
@@ -187,6 +188,14 @@ pub(crate) fn apply(stage: &mut Stage<'_>, allowed: &Allowed<'_>, loaded: Option
         (Action::Unsave { seq, .. }, _) => save::remove(stage, allowed, room, seq),
         (Action::ClaimReminder { person, seq, end, .. }, _) => save::claim(stage, allowed, (person, room), seq, end),
         (Action::Resume { kept, seq, .. }, _) => Ok(restore::resume(stage, allowed, room, kept, seq)),
+        (Action::AddHook { person, secret, allow_mentions, .. }, _) => {
+            hook::add(stage, allowed, (room, person), secret, allow_mentions)
+        }
+        (Action::RotateHook { person, secret, .. }, _) => hook::rotate(stage, allowed, (room, person), secret),
+        (Action::ResumeHook { person, skip, .. }, _) => hook::resume(stage, allowed, (room, person), skip),
+        (Action::RevokeHook { person, .. }, _) => hook::revoke(stage, allowed, (room, person)),
+        (Action::ClaimHook { .. }, Some(bot)) => hook::delivery::claim(stage, allowed, room, bot),
+        (Action::SettleHook { person, .. }, _) => hook::delivery::settle(stage, allowed, (room, person)),
         (action, _) => unreachable!("{action:?} has no room or no affected user"),
     }
 }
@@ -221,7 +230,24 @@ fn apply_outside(stage: &mut Stage<'_>, allowed: &Allowed<'_>) -> Result<Done, R
 
 /// Adds an entry to a room: assigns the next seq, appends the Merkle leaf, and emits an event for followers.
 fn add_entry(stage: &mut Stage<'_>, allowed: &Allowed<'_>, kind: Kind, at: RoomAt, draft: Draft) -> Done {
-    let Command { request, actor, stamp_us, level, salt, content, .. } = allowed.command;
+    let command = allowed.command;
+    let body = (command.salt, command.content.clone(), stage.commitment(command));
+    let (seq, time_us) = add_entry_with(stage, allowed, kind, at, draft, body);
+    Done::New(Outcome::Committed { seq, time_us, repeated: false }, Fingerprint::Event)
+}
+
+/// Like [`add_entry`], with a salt, content and commitment that may differ from the command's. Returns the entry's seq
+/// and time.
+#[inline]
+fn add_entry_with(
+    stage: &mut Stage<'_>,
+    allowed: &Allowed<'_>,
+    kind: Kind,
+    at: RoomAt,
+    draft: Draft,
+    (salt, content, commitment): (Salt, Envelope, Commitment),
+) -> (u64, i64) {
+    let Command { request, actor, stamp_us, level, .. } = allowed.command;
     let time_us = stage.warm.head.next_time(*stamp_us);
     let index = stage.warm.head.size;
     let room = stage.room_mut(at);
@@ -244,11 +270,10 @@ fn add_entry(stage: &mut Stage<'_>, allowed: &Allowed<'_>, kind: Kind, at: RoomA
         changed_by: 0,
         state: ContentState::Shown,
         files: FileStates::default(),
-        body: Body::Kept { salt: *salt, content: content.clone() },
+        body: Body::Kept { salt, content },
     };
-    let commitment = stage.commitment(allowed.command);
     stage.add_event(at, seq, &row, &commitment);
-    Done::New(Outcome::Committed { seq, time_us, repeated: false }, Fingerprint::Event)
+    (seq, time_us)
 }
 
 /// Adds an entry that is in no room, with its content. `fill` completes the header.

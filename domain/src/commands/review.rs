@@ -93,7 +93,7 @@ pub(crate) fn record_result(stage: &mut Stage<'_>, command: &Command, outcome: &
     }
     let item = ReviewItem {
         reason: why,
-        action: command.action,
+        action: command.action.without_secret(),
         writer: command.actor,
         written_us: header.time_us,
         seq,

@@ -98,7 +98,9 @@ impl DedupRow {
         let is_same = |same_content| self.same_action(command) && (same_content || bug::is(Bug::DedupIgnoresContent));
         let same_content = match (&self.fingerprint, self.outcome) {
             (Fingerprint::Nothing, _) => is_same(true),
-            (Fingerprint::Salted(salt, commitment), _) => is_same(salt.commit(&command.content.bytes) == *commitment),
+            (Fingerprint::Salted(salt, commitment), _) => {
+                is_same(salt.commit(&compared_content(command)) == *commitment)
+            }
             // A text that was recovered after a failover differs from the original in its marker and in the seq that it
             // refers to.
             (Fingerprint::Event, Outcome::Committed { seq, .. }) => {
@@ -122,11 +124,21 @@ impl DedupRow {
 }
 
 /// Returns the form of the action in which retries are compared. It omits a room's slot, since each router may choose a
-/// different slot or none. It also omits the token, which a client may renew between attempts.
-pub(crate) const fn canonical_action(action: &Action) -> Action {
+/// different slot or none. It also omits the token, which a client may renew between attempts, and hashes a
+/// webhook's secret.
+pub(crate) fn canonical_action(action: &Action) -> Action {
     match *action {
         Action::ClaimSlot { .. } => Action::Claim { method: Kind::RoomCreated.number() },
         Action::ScheduleWithToken { room, target, .. } => Action::Schedule { room, target },
-        other => other,
+        other => other.without_secret(),
+    }
+}
+
+/// Returns the bytes that a [`Fingerprint::Salted`] covers. For a new webhook they include its secret, so that its URL
+/// cannot be guessed from the fingerprint once the webhook is gone.
+pub(crate) fn compared_content(command: &Command) -> Bytes {
+    match &command.action {
+        Action::AddHook { secret, .. } => [secret.bytes().as_slice(), &command.content.bytes[..]].concat().into(),
+        _ => command.content.bytes.clone(),
     }
 }

@@ -9,9 +9,10 @@ use crate::base::refusal::Refusal;
 use crate::base::wire::{CodecError, Reader, Write};
 use crate::level::FIRST;
 use crate::limits::{
-    ID_TEXT_BYTES, MAX_ERASED, MAX_ERASED_BYTES, MAX_FILES_BYTES, MAX_FOUND_RULES_BYTES, MAX_MENTION_GROUPS_BYTES,
-    MAX_MENTIONS_BYTES, MAX_NAME_BYTES, MAX_OFFICE_BYTES, MAX_PICTURE_HEX_BYTES, MAX_REACTION_BYTES, MAX_REASON_BYTES,
-    MAX_TEXT_BYTES, MAX_TIME_BYTES, MAX_TOPIC_BYTES, MAX_VERDICT_BYTES,
+    ID_TEXT_BYTES, MAX_ERASED, MAX_ERASED_BYTES, MAX_FILES_BYTES, MAX_FOUND_RULES_BYTES, MAX_HOOK_HOST_BYTES,
+    MAX_HOOK_KIND_BYTES, MAX_HOOK_URL_BYTES, MAX_MENTION_GROUPS_BYTES, MAX_MENTIONS_BYTES, MAX_NAME_BYTES,
+    MAX_OFFICE_BYTES, MAX_PICTURE_HEX_BYTES, MAX_REACTION_BYTES, MAX_REASON_BYTES, MAX_TEXT_BYTES, MAX_TIME_BYTES,
+    MAX_TOPIC_BYTES, MAX_VERDICT_BYTES,
 };
 use crate::model::file::{self, Verdict as FileVerdict};
 
@@ -141,7 +142,7 @@ macro_rules! values {
 values! {
     /// The text of a message or an edit. At most 16,384 bytes.
     text: Text = 1, MAX_TEXT_BYTES bytes, Filled, since 1;
-    /// A room's name. At most 128 bytes.
+    /// A room's name, or a slash command's word. At most 128 bytes.
     name: Name = 2, MAX_NAME_BYTES bytes, Line, since 1;
     /// A room's topic. At most 1,024 bytes.
     topic: Topic = 3, MAX_TOPIC_BYTES bytes, Free, since 1;
@@ -189,21 +190,31 @@ values! {
     lost_since: LostSince = 30, MAX_TIME_BYTES bytes, Time, since 4;
     /// In a profile history: an avatar or a custom emoji, as PNG or JPEG in hex.
     picture: Picture = 31, MAX_PICTURE_HEX_BYTES bytes, Filled, since 4;
+    /// The kind of a new webhook: `incoming`, `outgoing` or `command`.
+    hook: Hook = 32, MAX_HOOK_KIND_BYTES bytes, Filled, since 4;
+    /// A new webhook's URL. It occurs only in commands: the entry has `host` instead.
+    url: Url = 33, MAX_HOOK_URL_BYTES bytes, Filled, since 4;
+    /// The host that receives a webhook's events, with the port unless it is the default.
+    host: Host = 34, MAX_HOOK_HOST_BYTES bytes, Filled, since 4;
+    /// The seqs of the events that are released to a webhook's receiver.
+    sent: Sent = 35, MAX_ERASED_BYTES bytes, Seqs, since 4;
+    /// The seqs of the events that the policy withholds from a webhook's receiver.
+    withheld: Withheld = 36, MAX_ERASED_BYTES bytes, Seqs, since 4;
 }
 
 /// The content values that an action requires and allows.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct Takes {
     /// A bit mask, indexed by value number.
-    needed: u32,
-    allowed: u32,
+    needed: u64,
+    allowed: u64,
     /// Whether each value's format is checked.
     checks_form: bool,
 }
 
 impl Takes {
     /// Accepts any values within their size limits. Their meaning is up to the caller.
-    pub const ANYTHING: Self = Self { needed: 0, allowed: u32::MAX, checks_form: false };
+    pub const ANYTHING: Self = Self { needed: 0, allowed: u64::MAX, checks_form: false };
 
     /// Requires the `needed` values, allows the `optional` ones, and rejects all others.
     pub(crate) const fn only(needed: &[Value], optional: &[Value]) -> Self {
@@ -269,11 +280,11 @@ pub fn seqs(text: &str) -> Option<Vec<u64>> {
     (found.is_sorted_by(|a, b| a < b) && seqs_text(&found) == text).then_some(found)
 }
 
-const fn bit(value: Value) -> u32 {
+const fn bit(value: Value) -> u64 {
     1 << value as u8
 }
 
-const fn bits(values: &[Value]) -> u32 {
+const fn bits(values: &[Value]) -> u64 {
     let (mut all, mut at) = (0, 0);
     while at < values.len() {
         all |= bit(values[at]);
@@ -302,7 +313,10 @@ impl Content {
 
     /// Returns the free-text values, which a user typed and others read.
     pub fn typed(&self) -> impl Iterator<Item = &str> {
-        [&self.text, &self.name, &self.topic, &self.reason, &self.reaction].into_iter().flatten().map(String::as_str)
+        [&self.text, &self.name, &self.topic, &self.reason, &self.reaction, &self.host]
+            .into_iter()
+            .flatten()
+            .map(String::as_str)
     }
 
     /// Whether the content is marked as released by a reviewer. Only the cluster may set that mark.
@@ -400,7 +414,7 @@ mod tests {
     fn value_numbers_ascend_and_fit_the_bit_mask() {
         assert!(Value::ALL.is_sorted_by_key(|value| *value as u8));
         assert!(
-            Value::ALL.iter().all(|value| (1..32).contains(&(*value as u8)) && value.level() <= crate::level::NEWEST)
+            Value::ALL.iter().all(|value| (1..64).contains(&(*value as u8)) && value.level() <= crate::level::NEWEST)
         );
     }
 

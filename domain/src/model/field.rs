@@ -1,7 +1,8 @@
 //! The types that the fields of actions can have, each with its encoding and an example for tests.
 
-use crate::base::ids::{ErasureId, GroupId, HoldId, PersonId, RoomId, ScopeId, ShardId, TokenHash};
+use crate::base::ids::{ErasureId, GroupId, HoldId, PersonId, RequestId, RoomId, ScopeId, ShardId, TokenHash};
 use crate::base::wire::{CodecError, Reader, Write};
+use crate::crypto::envelope::Salt;
 use crate::limits::{MAX_EXTENT_IDS, MAX_NOTES_BYTES};
 use crate::model::room::{Notify, Role, Visibility};
 
@@ -43,6 +44,8 @@ fields! {
     HoldId: Self::from_bytes([7; 16]), |id, out| out.put_array(id.as_bytes()), |r| r.array().map(Self::from_bytes);
     ErasureId: Self::from_bytes([8; 16]), |id, out| out.put_array(id.as_bytes()), |r| r.array().map(Self::from_bytes);
     TokenHash: Self::from_bytes([9; 16]), |id, out| out.put_array(id.as_bytes()), |r| r.array().map(Self::from_bytes);
+    RequestId: Self::from_bytes([11; 16]), |id, out| out.put_array(id.as_bytes()), |r| r.array().map(Self::from_bytes);
+    Salt: Self([12; 32]), |salt, out| out.put_array(&salt.0), |r| r.array().map(Self);
     Role: Self::Guest, |role, out| out.put_u8(role.number()), |r| Self::from_number(r.u8()?).ok_or(r.malformed());
     Visibility: Self::Private, |seen, out| out.put_u8(seen.number()),
         |r| Self::from_number(r.u8()?).ok_or(r.malformed());

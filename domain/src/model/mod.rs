@@ -6,6 +6,7 @@ pub(crate) mod cursor;
 pub mod entry;
 pub(crate) mod field;
 pub mod file;
+pub mod hook;
 pub(crate) mod member;
 pub(crate) mod mentions;
 pub(crate) mod pins;

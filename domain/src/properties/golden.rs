@@ -229,15 +229,19 @@ fn restore_formats_match_golden_file() {
     golden("restored.hex", &lines);
 }
 
-/// Returns the encoding of the refusals that concern added shards, which have their own golden file, or of all others.
-pub(super) fn refusal_lines(of_added_shards: bool) -> Vec<(String, Vec<u8>)> {
-    let refusals = Refusal::ALL.iter().filter(|r| (144..=148).contains(&r.number()) == of_added_shards);
+/// The numbers of the refusals that are in the golden file of their feature, instead of `outcome.hex`.
+pub(super) const SHARD_REFUSALS: std::ops::RangeInclusive<u16> = 144..=148;
+pub(crate) const HOOK_REFUSALS: std::ops::RangeInclusive<u16> = 210..=215;
+
+/// Returns the encoding of the refusals whose numbers `selects` accepts.
+pub(crate) fn refusal_lines(selects: impl Fn(u16) -> bool) -> Vec<(String, Vec<u8>)> {
+    let refusals = Refusal::ALL.iter().filter(|r| selects(r.number()));
     refusals.map(|r| (r.reason().to_owned(), Outcome::Refused(*r).encode())).collect()
 }
 
 #[test]
 fn outcomes_match_golden_file() {
-    let mut lines = refusal_lines(false);
+    let mut lines = refusal_lines(|number| !SHARD_REFUSALS.contains(&number) && !HOOK_REFUSALS.contains(&number));
     for repeated in [false, true] {
         let outcome = Outcome::Committed { seq: 300, time_us: 1_700_000_000_000_000, repeated };
         lines.push((format!("committed repeated={repeated}"), outcome.encode()));

@@ -3,7 +3,7 @@
 use proptest::prelude::*;
 
 use super::fixture::{Fixture, node_at, site};
-use super::golden::{golden, refusal_lines, rows_of};
+use super::golden::{SHARD_REFUSALS, golden, refusal_lines, rows_of};
 use crate::base::ids::{ClusterId, NodeId, PersonId, RoomId, ShardId};
 use crate::base::refusal::Refusal;
 use crate::limits::{MAX_WEIGHT, SLOTS};
@@ -242,7 +242,7 @@ fn added_shard_formats_match_golden_file() {
     lines.extend(rows_of(&company.rows).into_iter().filter(|(name, _)| name.starts_with("Shard ")));
     lines.extend(ids.map(|(name, id)| (name.to_owned(), id.to_vec())));
     lines.push(("direct after a failover".to_owned(), direct.after_failovers(1).as_bytes().to_vec()));
-    lines.extend(refusal_lines(true));
+    lines.extend(refusal_lines(|number| SHARD_REFUSALS.contains(&number)));
     golden("level4_shards.hex", &lines);
 }
 

@@ -6,18 +6,20 @@ mod takes;
 
 use self::numbers::{
     BUILD_TIME_INDEX, CLAIM_REMINDER, FOLLOW_THREAD, MARK_MENTION_READ, MARK_REPLIES_READ, MARK_UNREAD, NOTE_LEASE,
-    REMIND, REMIND_NOW, REUSE_ROOM, SAVE, UNSAVE,
+    REMIND, REMIND_NOW, REUSE_ROOM, SAVE, SETTLE_HOOK, UNSAVE,
 };
 pub use self::numbers::{FORGET_MARKS, MARK_READ, SET_NOTIFY};
 use self::takes::{
-    DUE, EDITED, ERASED, EXPIRED, LOSS, MAYBE_REASON, MESSAGE, NAME, NAME_AND_BRANCH, NAME_AND_ORIGIN, NAME_AND_TOPIC,
-    NAME_OR_TOPIC, NEW_NAME, NOTHING, PROFILE_CHANGE, REACTION, REASON, SCHEDULED, TOPIC, UNPOSTED, VERDICT,
+    DUE, EDITED, ERASED, EXPIRED, HOOK_EVENTS, LOSS, MAYBE_REASON, MESSAGE, NAME, NAME_AND_BRANCH, NAME_AND_ORIGIN,
+    NAME_AND_TOPIC, NAME_OR_TOPIC, NEW_HOOK, NEW_NAME, NOTHING, PROFILE_CHANGE, REACTION, REASON, SCHEDULED, TOPIC,
+    UNPOSTED, VERDICT,
 };
-use crate::base::ids::{PersonId, RoomId, ShardId, TokenHash};
+use crate::base::ids::{PersonId, RequestId, RoomId, ShardId, TokenHash};
 use crate::base::kind::Kind;
 use crate::base::wire::{CodecError, Reader};
 use crate::model::content::{Takes, Value};
 use crate::model::field::Field;
+use crate::model::hook::{FailureCode, HookSecret};
 use crate::model::room::{Notify, Role, Visibility};
 use crate::proposal::action_table::{about, actions, entry, number};
 
@@ -448,6 +450,41 @@ actions! {
         /// See [`Action::Erase`].
         holds: u64,
     } makes EntryErased, takes REASON, since 4;
+
+    /// Adds a webhook. In all webhook actions, `person` is the webhook's id, which is that of its bot.
+    AddHook(room) {
+        person: PersonId, secret: HookSecret, allow_mentions: bool,
+    } makes HookAdded, takes NEW_HOOK, since 4;
+
+    RotateHook(room) { person: PersonId, secret: HookSecret, } makes HookRotated, takes NOTHING, since 4;
+
+    /// Ends a webhook's pause or backoff. `skip` drops its undelivered events.
+    ResumeHook(room) { person: PersonId, skip: bool, } makes HookResumed, takes NOTHING, since 4;
+
+    RevokeHook(room) { person: PersonId, } makes HookRemoved, takes NOTHING, since 4;
+
+    /// Leases a webhook's next events to a worker. The outcome's seq is `through`, or 0 if the claim is not granted.
+    ClaimHook(room) {
+        person: PersonId,
+        worker: RequestId,
+        /// The cursor that the proposer read.
+        after: u64,
+        /// The last seq that the proposer examined.
+        through: u64,
+        /// The policy version that the proposer applied.
+        policy: u64,
+    } makes HookSent, takes HOOK_EVENTS, since 4;
+
+    /// Ends a worker's lease on a webhook, and moves its cursor to `delivered`.
+    SettleHook(room) {
+        person: PersonId,
+        worker: RequestId,
+        delivered: u64,
+        failure: Option<FailureCode>,
+        /// The HTTP status of the failed delivery, or 0.
+        status: u16,
+        retry_after_ms: u64,
+    } makes nothing as SETTLE_HOOK, takes NOTHING, since 4;
 }
 
 #[cfg(test)]

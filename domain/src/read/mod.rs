@@ -13,6 +13,7 @@ pub mod file;
 pub mod first_level;
 mod followed;
 pub mod history;
+pub mod hooks;
 pub mod labels;
 pub mod members;
 pub mod mentions;

@@ -167,6 +167,7 @@ impl<R: Rows> Survivor<'_, R> {
             Kind::Left | Kind::Removed => role_now.is_none(),
             Kind::Role => role_now.is_none_or(|now| now == role),
             Kind::Edit => lost.deleted,
+            Kind::HookRemoved => super::hooks::hook(self.rows, room, person)?.is_none(),
             _ => false,
         };
         if is_done {
@@ -211,6 +212,9 @@ impl<R: Rows> Survivor<'_, R> {
             }
             (Kind::MadePrivate, _) => Action::MakePrivate { room },
             (Kind::HistoryUnshared, _) => Action::UnshareHistory { room },
+            (Kind::HookRemoved, _) => Action::RevokeHook { room, person },
+            (Kind::HookAdded, _) => return skip("the audit log does not store a webhook's secret: create it again"),
+            (Kind::HookRotated, _) => return skip("the webhook's previous secret is valid again: rotate it again"),
             (_, None) if lost.target.is_some() => return skip("the entry that it refers to is missing"),
             _ => return skip("this kind of change is not replayed"),
         }))

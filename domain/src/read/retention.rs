@@ -95,6 +95,8 @@ pub enum MinRetentionState {
 fn is_user_content(room: RoomId, row: &EventRow) -> bool {
     match row.kind {
         Kind::Edit => false,
+        // The webhook's row holds its creator's URL and command word, and is erased with this entry.
+        Kind::HookAdded => true,
         Kind::RoomCreated if room == RoomId::of_profile(row.actor) => false,
         kind if kind.is_written() || matches!(row.body, Body::Erased(_)) => true,
         kind => kind.is_erasable() && labels::content(row).typed().any(|text| !text.is_empty()),
@@ -258,6 +260,13 @@ pub struct Due {
     pub restate: Option<(PersonId, Content)>,
 }
 
+/// Returns an entry's target with its seq, unless its content is already erased.
+fn kept_target<R: Rows>(rows: &R, room: RoomId, row: &EventRow) -> Result<Option<(u64, EventRow)>, R::Error> {
+    let Some(seq) = row.target else { return Ok(None) };
+    let target = events::event(rows, room, seq)?.filter(|target| matches!(target.body, Body::Kept { .. }));
+    Ok(target.map(|target| (seq, target)))
+}
+
 /// Finds the entries of a room above `after` whose retention has ended, skipping those that an earlier scan finished.
 /// `keep_us` gives the retention period for an author and a time, in microseconds. `shortest_us` is its minimum.
 pub fn due<R: Rows>(
@@ -284,6 +293,9 @@ pub fn due<R: Rows>(
         // An edit expires only with its message. Erasing just the edit would bring back the text that it replaced.
         let expires = match row.kind {
             Kind::Edit | Kind::RoomCreated => false,
+            // A webhook's definition is in use until it is revoked.
+            Kind::HookAdded => false,
+            Kind::HookRemoved => true,
             // Even an erased name or topic points to the one that it replaced, which may expire.
             kind if kind.is_label() => state.is_some(),
             kind => kind.is_erasable() && matches!(row.body, Body::Kept { .. }),
@@ -308,6 +320,7 @@ pub fn due<R: Rows>(
         spent += span(seq, &row);
         let entries = match &state {
             Some(state) if row.kind.is_label() => labels::replaced(rows, (room, state), seq, row)?,
+            _ if row.kind == Kind::HookRemoved => kept_target(rows, room, &row)?.into_iter().collect(),
             _ => vec![(seq, row)],
         };
         if number > 0 && (spent > MAX_VISITED_ENTRIES as u64 || due.seqs.len() + entries.len() > MAX_ERASED) {

@@ -23,6 +23,11 @@ pub fn reused_room<R: Rows>(
     Ok(RoomId::from_slice(&row.fields).ok().filter(|&existing| row.action == Action::ReuseRoom { existing }.number()))
 }
 
+/// The stored outcome of the command's request id, whatever the action and content of its first attempt were.
+pub fn stored_outcome<R: Rows>(rows: &R, command: &Command) -> Result<Option<Outcome>, R::Error> {
+    Ok(requests::find(rows, &requests::owner(command), command.request)?.map(|row| row.outcome))
+}
+
 /// The first outcome of a request that starts a call with a generated link. The command's text is only the meeting's
 /// name, because the rest of the link depends on router settings.
 pub fn started_call<R: Rows>(rows: &R, command: &Command) -> Result<Option<Outcome>, R::Error> {

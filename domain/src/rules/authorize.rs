@@ -9,7 +9,7 @@ use crate::model::member::Member;
 use crate::model::room::{Role, Room, Visibility};
 use crate::proposal::command::Action;
 use crate::rules::meeting::Meeting;
-use crate::rules::{branch, room_settings};
+use crate::rules::{branch, hook, room_settings};
 
 pub use crate::rules::rule_id::RuleId;
 
@@ -93,6 +93,9 @@ pub fn authorize(actor: PersonId, action: &Action, facts: &Facts<'_>) -> Result<
         | Action::EndReminding { .. }
         | Action::SettleScheduled { .. } => {
             (actor == PersonId::SYSTEM).then_some(RuleId::ClusterKeepsItself).ok_or(Refusal::NotAllowed)
+        }
+        Action::ClaimHook { .. } | Action::SettleHook { .. } => {
+            (actor == PersonId::SYSTEM).then_some(RuleId::WorkersDeliver).ok_or(Refusal::NotAllowed)
         }
         Action::Erase { .. } => facts.room.map(|_| RuleId::OfficersErase).ok_or(Refusal::RoomUnknown),
         Action::OpenProfile { room } | Action::LogProfile { room } if room != RoomId::of_profile(actor) => {
@@ -203,6 +206,9 @@ fn as_member(actor: PersonId, action: &Action, facts: &Facts<'_>) -> Result<Rule
         Action::Remove { person, .. } => remove(actor, member, person, facts.subject),
         Action::SetRole { role, .. } => set_role(room, member, role, facts.subject),
         Action::SetTopic { .. } => owner(member, RuleId::OwnersSetTopic),
+        Action::AddHook { .. } | Action::RotateHook { .. } | Action::ResumeHook { .. } | Action::RevokeHook { .. } => {
+            hook::manage(action, room, member, facts.subject)
+        }
         _ => room_settings::change(action, room, member),
     }
 }

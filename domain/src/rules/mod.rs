@@ -2,6 +2,7 @@
 
 pub mod authorize;
 mod branch;
+mod hook;
 pub(crate) mod meeting;
 mod room_settings;
 pub(crate) mod rule_id;

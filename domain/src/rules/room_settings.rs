@@ -41,6 +41,9 @@ pub(super) fn allowed_in_archive(action: &Action) -> bool {
             | Action::RedactMessage { .. }
             | Action::Remove { .. }
             | Action::SetRole { .. }
+            | Action::RotateHook { .. }
+            | Action::ResumeHook { .. }
+            | Action::RevokeHook { .. }
     )
 }
 

@@ -69,6 +69,12 @@ pub enum RuleId {
     AuthorsCancel = 175,
     /// Members may join calls that they can see.
     MembersJoinCalls = 176,
+    /// Owners may add, rotate, resume and revoke a room's webhooks.
+    OwnersManageHooks = 180,
+    /// Workers may deliver a room's events to the webhook targets that the policy allows.
+    WorkersDeliver = 181,
+    /// The policy does not allow a webhook's target. Appears only in refusals.
+    HookTargetIsBarred = 182,
     /// `meta`: records officers may manage cases, scopes, legal holds and retention.
     OfficersKeepRecords = 30,
     /// `meta`: auditors may access the data within their scopes.
@@ -127,6 +133,7 @@ impl RuleId {
     pub(crate) const fn refuses(number: u16) -> Option<Refusal> {
         match number {
             number if number == Self::FilesAreBarred as u16 => Some(Refusal::FileBarred),
+            number if number == Self::HookTargetIsBarred as u16 => Some(Refusal::HookTargetNotAllowed),
             number if number == Self::ThrottleBlocks as u16 => Some(Refusal::SendingStopped),
             number if number == Self::ThrottleLimits as u16 => Some(Refusal::SendingSlowed),
             _ => None,

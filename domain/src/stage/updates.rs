@@ -5,6 +5,7 @@ use crate::audit_log::event::EventRow;
 use crate::base::kind::Kind;
 use crate::model::entry::{Entry, RoomEvent};
 use crate::model::file::FileStates;
+use crate::model::hook::logged_content;
 use crate::model::room::{Role, Visibility};
 use crate::proposal::batch::Batch;
 use crate::proposal::command::Command;
@@ -68,7 +69,7 @@ impl AddedEntry {
             target: self.target,
             role: self.role,
             visibility: self.visibility.map(Visibility::for_clients),
-            content: content.open(),
+            content: if self.kind == Kind::HookAdded { logged_content(&content.open()) } else { content.open() },
             changed_by: 0,
             files: FileStates::default(),
         };

@@ -67,6 +67,20 @@ pub(crate) fn branch(rejoined: bool, room: RoomId) -> [u8; 17] {
     key
 }
 
+/// The key of a webhook. Those that send events sort together, so that a worker finds them with one scan.
+pub(crate) fn hook(is_outbound: bool, room: RoomId, id: PersonId) -> [u8; 33] {
+    let mut key = [u8::from(is_outbound); 33];
+    key[1..].copy_from_slice(&member(room, id));
+    key
+}
+
+/// The common prefix of the keys from [`hook`] for one room.
+pub(crate) fn hooks_of(is_outbound: bool, room: RoomId) -> [u8; 17] {
+    let mut prefix = [u8::from(is_outbound); 17];
+    prefix[1..].copy_from_slice(room.as_bytes());
+    prefix
+}
+
 /// The key of a message's file, by its position in the message.
 pub(crate) fn file(room: RoomId, seq: u64, position: usize) -> [u8; 25] {
     let mut key = [0; 25];

@@ -253,6 +253,8 @@ tables! {
     TimeIndex = 135,
     /// meta: shard -> the number of its forced failovers, and whether it is still waiting for voters.
     RescueCount = 136,
+    /// whether outbound, room, webhook -> its definition, its secret and its delivery state.
+    Hook = 140,
 }
 
 /// A read-only view of the committed rows.

@@ -13,6 +13,14 @@ impl Action {
         }
     }
 
+    /// Returns the action with a digest in place of a webhook's secret, for rows that outlive the webhook.
+    pub(crate) fn without_secret(mut self) -> Self {
+        if let Self::AddHook { secret, .. } | Self::RotateHook { secret, .. } = &mut self {
+            *secret = secret.digest();
+        }
+        self
+    }
+
     /// Appends the action's number, its room unless `same_room` is set, and its fields.
     pub(crate) fn encode_to(&self, same_room: bool, out: &mut Vec<u8>) {
         out.put_u16(self.number());

@@ -45,3 +45,6 @@ pub(super) const SCHEDULED: Takes =
 pub(super) const LOSS: Takes = Takes::only(&[], &[Value::LostOffice, Value::LostSince]);
 pub(super) const PROFILE_CHANGE: Takes = Takes::only(&[Value::Text], &[Value::Picture, Value::Automatic]);
 pub(super) const NAME_OR_TOPIC: Takes = Takes::only(&[], &[Value::Name, Value::Topic]);
+/// A webhook's kind, and its command word and URL if the kind has them.
+pub(super) const NEW_HOOK: Takes = Takes::only(&[Value::Hook], &[Value::Name, Value::Url]);
+pub(super) const HOOK_EVENTS: Takes = Takes::only(&[], &[Value::Sent, Value::Withheld]);
