@@ -152,7 +152,7 @@ def check(folder: pathlib.Path, manifest: dict[str, Any]) -> int:
         if line is None or mail["X-Hansard-Leaf"] != line["leaf"]:
             raise VerificationError(f"{path}: it corresponds to no entry")
         content = line.get("content", {})
-        if any(content.get(field, "").replace("\r\n", "\n") not in text for field in ("text", "name", "topic", "reason", "reaction")):
+        if any(content.get(field, "").replace("\r\n", "\n") not in text for field in ("text", "name", "topic", "reason", "reaction", "host")):
             raise VerificationError(f"{path}: its text does not match the entry")
         if "picture" in content and bytes.fromhex(content["picture"]) not in [part.get_payload(decode=True) for part in mail.iter_attachments()]:
             raise VerificationError(f"{path}: its picture does not match the entry")

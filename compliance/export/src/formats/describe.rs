@@ -7,17 +7,19 @@ use hansard_domain::{PersonId, RequestId, Verdict};
 use serde::Deserialize;
 
 use super::Entry;
+use super::deliveries::{Deliveries, Delivery};
 use super::quoting::{note, quote};
 use crate::line;
 use crate::masking::is_masked;
 use crate::people::People;
 
-/// The entries that changed or scheduled messages, keyed by their own room and seq.
+/// The entries that changed or scheduled messages, keyed by their own room and seq, and the deliveries to webhooks.
 #[derive(Default)]
 pub(super) struct Changes {
     /// Edits, deletions, erasures and expiries.
     later: HashMap<(String, u64), Change>,
     scheduled: HashMap<(String, u64), Entry>,
+    deliveries: Deliveries,
 }
 
 #[derive(Deserialize)]
@@ -37,8 +39,9 @@ struct Reason {
 }
 
 impl Changes {
-    /// Records the line if it changes or schedules a message.
+    /// Records the line if it changes, schedules or delivers a message.
     pub(super) fn add_line(&mut self, line: &str) {
+        self.deliveries.add_line(line);
         if line.contains("\"kind\":\"scheduled\"")
             && let Ok(entry) = serde_json::from_str::<Entry>(line)
         {
@@ -59,6 +62,15 @@ impl Changes {
         let seq = message.request_id.parse::<RequestId>().ok()?.scheduled_seq()?;
         let fits = |entry: &&Entry| entry.actor == message.actor && entry.text("text") == message.text("text");
         self.scheduled.get(&(message.room.clone(), seq)).filter(fits)
+    }
+
+    /// Returns a note for each webhook that an entry was sent to or withheld from.
+    pub(super) fn delivery_notes(&self, entry: &Entry, people: &People) -> Vec<String> {
+        let describe = |Delivery { hook, host, time, is_withheld }: &Delivery| {
+            let verb = if *is_withheld { "withheld from" } else { "sent to" };
+            format!("[{verb} {host} at {}, by the webhook {}]", utc(time), people.name(hook, time))
+        };
+        self.deliveries.of(entry).iter().map(|delivery| describe(delivery)).collect()
     }
 
     /// Describes an entry's latest change, with its author and time.
@@ -96,7 +108,7 @@ pub(super) fn written(entry: &Entry) -> Option<String> {
 /// Describes an entry as readable text: the text of a message, followed by one note per line.
 pub(super) fn describe_entry(entry: &Entry, people: &People, changes: &Changes) -> String {
     let is_erased = entry.state == "erased";
-    let notes = match entry.kind.as_str() {
+    let mut notes = match entry.kind.as_str() {
         "message" => message_notes(entry, people, changes),
         "scheduled" if is_erased => vec!["[scheduled a message]".to_owned(), changes.describe_change(entry, people)],
         kind => {
@@ -110,6 +122,7 @@ pub(super) fn describe_entry(entry: &Entry, people: &People, changes: &Changes) 
             notes
         }
     };
+    notes.extend(changes.delivery_notes(entry, people));
     let text = (entry.kind == "message" && !is_erased).then(|| quote(entry.text("text")));
     text.into_iter().chain(notes.iter().map(|line| note(line))).collect::<Vec<_>>().join("\n")
 }
@@ -176,6 +189,19 @@ fn event_note(entry: &Entry, people: &People) -> String {
         "posting_restricted" => "[restricted posting to owners]".to_owned(),
         "posting_opened" => "[allowed all members to post]".to_owned(),
         "call_joined" => format!("[joined the call in message {target}]"),
+        "hook_added" => match (entry.text("hook"), entry.text("host")) {
+            ("command", host) => {
+                format!("[added the slash command /{}, which {} sends to {host}]", entry.text("name"), affected())
+            }
+            ("outgoing", host) => format!("[added the outgoing webhook {}, which sends to {host}]", affected()),
+            (kind, _) => format!("[added the {kind} webhook {}]", affected()),
+        },
+        "hook_rotated" => format!("[replaced the secret of the webhook {}]", affected()),
+        "hook_resumed" if entry.target_seq.is_some() => {
+            format!("[resumed the webhook {}, skipping the entries after {target}]", affected())
+        }
+        "hook_resumed" => format!("[resumed the webhook {}]", affected()),
+        "hook_removed" => format!("[revoked the webhook {}]", affected()),
         "acknowledgement_asked" => format!("[requested confirmation of message {target} by {}]", due()),
         "acknowledged" => format!("[confirmed having read message {target}]"),
         "acknowledgement_reminded" => format!("[reminded the members who had not confirmed message {target}]"),

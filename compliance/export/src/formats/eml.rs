@@ -37,6 +37,10 @@ const KINDS: &[&str] = &[
     "posting_restricted",
     "posting_opened",
     "call_joined",
+    "hook_added",
+    "hook_rotated",
+    "hook_resumed",
+    "hook_removed",
 ];
 
 pub(super) struct EmlWriter<'a>(pub(super) OutputContext<'a>);
@@ -78,8 +82,9 @@ impl Writer for EmlWriter<'_> {
             }
             count => format!("\n[{count} members joined later and could read it; see manifest.json]"),
         };
-        let parent =
-            entry.target_seq.filter(|_| !matches!(entry.kind.as_str(), "history_shared" | "topic" | "renamed"));
+        let parent = entry
+            .target_seq
+            .filter(|_| !matches!(entry.kind.as_str(), "history_shared" | "topic" | "renamed" | "hook_resumed"));
         let reply = parent.map_or_else(String::new, |target| format!("In-Reply-To: <{id}.{target}@{host}>\r\n"));
         // A held message is dated when it was written. A separate header gives the time of its release.
         let written = written(entry);

@@ -2,6 +2,7 @@
 //! and includes the leaf hashes of its entries.
 
 mod account;
+mod deliveries;
 mod describe;
 mod eml;
 mod html;

@@ -110,6 +110,9 @@ fn add_changes(context: &OutputContext<'_>, message: &Entry, changes: &[&Entry],
         for value in [entry.text("reaction"), entry.text("reason")].into_iter().filter(|value| !value.is_empty()) {
             custom.push(json!({ "name": format!("text {of}"), "value": value }));
         }
+        for note in context.changes.delivery_notes(entry, context.people) {
+            custom.push(json!({ "name": format!("delivery {of}"), "value": note }));
+        }
     }
     let reaction = |(value, people): (String, Vec<&str>)| {
         (!people.is_empty()).then(|| json!({ "value": value, "count": people.len(), "participants": people }))

@@ -47,6 +47,9 @@ async fn every_typed_field_is_in_every_format() {
         json!({ "kind": "removed", "content": { "reason": "changed teams" } }),
         json!({ "kind": "branch_linked", "content": { "name": "branch name" } }),
         json!({ "kind": "closed", "content": { "reason": "project over" } }),
+        json!({ "kind": "hook_added", "content": { "hook": "command", "name": "deploy", "host": "ci.example.com" } }),
+        json!({ "kind": "hook_added", "content": { "hook": "outgoing", "host": "crm.example.com" } }),
+        json!({ "kind": "hook_added", "content": { "hook": "incoming" } }),
     ];
     let folder = export(&entries).await;
     for (entry, seq) in entries.iter().zip(1..) {
@@ -60,6 +63,27 @@ async fn every_typed_field_is_in_every_format() {
             }
         }
     }
+}
+
+// Promise all-is-recorded.
+#[tokio::test]
+async fn messages_mention_the_webhooks_that_they_were_sent_to() {
+    let content = json!({ "host": "crm.example.com", "sent": "1", "withheld": "2" });
+    let folder = export(&[
+        json!({ "content": { "text": "hello" } }),
+        json!({ "content": { "text": "card number" } }),
+        json!({ "content": { "text": "later" } }),
+        json!({ "kind": "hook_sent", "seq": null, "person": BOB.to_string(), "content": content }),
+    ])
+    .await;
+    for (seq, verb) in [(1, "sent to"), (2, "withheld from")] {
+        let note = format!("[{verb} crm.example.com at 2026-03-02 10:00:00 UTC, by the webhook bob]");
+        let [mail, page, day] = renderings(&folder, seq);
+        for rendering in [body_text(&mail), page, body_text(&day)] {
+            assert!(rendering.contains(&note), "{note}: {rendering}");
+        }
+    }
+    assert_eq!(body_text(&renderings(&folder, 3)[0]), "later");
 }
 
 #[tokio::test]
