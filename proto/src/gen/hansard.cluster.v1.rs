@@ -8954,7 +8954,7 @@ impl ::prost::Name for ListDueHooksResponse {
         "/hansard.cluster.v1.ListDueHooksResponse".into()
     }
 }
-/// A slash command whose sender should be told that it is not delivered yet. It may be listed more than once.
+/// A slash command whose sender should be notified that it is not delivered yet. It may be listed more than once.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct HookNotice {
     /// The room.

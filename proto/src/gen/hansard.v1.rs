@@ -28130,8 +28130,8 @@ pub struct CreateHookRequest {
     /// name, password or fragment. The policy must list its host under `webhook_targets`.
     #[prost(string, tag = "7")]
     pub url: ::prost::alloc::string::String,
-    /// For a slash command: the command word, without the slash. At most 32 lower-case ASCII letters, digits, hyphens and
-    /// underscores, starting with a letter. It must be unique in the room.
+    /// For a slash command: the command word, without the slash. It starts with one of a-z, has at most 32 of the
+    /// characters a-z, 0-9, `-` and `_`, and must be unique in the room.
     #[prost(string, tag = "8")]
     pub command: ::prost::alloc::string::String,
     /// Lets the webhook's messages notify users through mentions.
