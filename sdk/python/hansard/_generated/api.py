@@ -1525,6 +1525,96 @@ class Api:
             "hansard.v1.ClusterService/GetBacklog", v1.GetBacklogRequest, v1.GetBacklogResponse, {}
         )
 
+    async def create_hook(
+        self,
+        *,
+        request_id: str | None = None,
+        room: str | None = None,
+        kind: v1.HookKind | None = None,
+        name: str | None = None,
+        secret_hash: bytes | None = None,
+        signing_secret: bytes | None = None,
+        url: str | None = None,
+        command: str | None = None,
+        allow_mentions: bool | None = None,
+    ) -> v1.CreateHookResponse:
+        """Creates a webhook and its bot. Only the room's owners can do this. A room has at most 20 webhooks, and
+        direct messages and branches have none."""
+        return await self._caller.call(
+            "hansard.v1.HookService/CreateHook",
+            v1.CreateHookRequest,
+            v1.CreateHookResponse,
+            {
+                "request_id": request_id,
+                "room": room,
+                "kind": kind,
+                "name": name,
+                "secret_hash": secret_hash,
+                "signing_secret": signing_secret,
+                "url": url,
+                "command": command,
+                "allow_mentions": allow_mentions,
+            },
+        )
+
+    async def list_hooks(self, *, room: str | None = None) -> v1.ListHooksResponse:
+        """Lists a room's webhooks. Any member can do this, but only owners see delivery details."""
+        return await self._caller.call(
+            "hansard.v1.HookService/ListHooks", v1.ListHooksRequest, v1.ListHooksResponse, {"room": room}
+        )
+
+    async def rotate_hook(
+        self,
+        *,
+        request_id: str | None = None,
+        room: str | None = None,
+        hook: str | None = None,
+        secret_hash: bytes | None = None,
+        signing_secret: bytes | None = None,
+    ) -> v1.RotateHookResponse:
+        """Replaces a webhook's secret. The old secret stops working immediately. Only the room's owners can do
+        this."""
+        return await self._caller.call(
+            "hansard.v1.HookService/RotateHook",
+            v1.RotateHookRequest,
+            v1.RotateHookResponse,
+            {
+                "request_id": request_id,
+                "room": room,
+                "hook": hook,
+                "secret_hash": secret_hash,
+                "signing_secret": signing_secret,
+            },
+        )
+
+    async def resume_hook(
+        self,
+        *,
+        request_id: str | None = None,
+        room: str | None = None,
+        hook: str | None = None,
+        skip: bool | None = None,
+    ) -> v1.ResumeHookResponse:
+        """Resumes a paused webhook, or retries a failing one now. Only the room's owners can do this."""
+        return await self._caller.call(
+            "hansard.v1.HookService/ResumeHook",
+            v1.ResumeHookRequest,
+            v1.ResumeHookResponse,
+            {"request_id": request_id, "room": room, "hook": hook, "skip": skip},
+        )
+
+    async def revoke_hook(
+        self, *, request_id: str | None = None, room: str | None = None, hook: str | None = None
+    ) -> v1.RevokeHookResponse:
+        """Deletes a webhook, and removes its bot from the room. Its messages remain. Only the room's owners can do
+        this."""
+        return await self._caller.call(
+            "hansard.v1.HookService/RevokeHook",
+            v1.RevokeHookRequest,
+            v1.RevokeHookResponse,
+            {"request_id": request_id, "room": room, "hook": hook},
+        )
+
     async def send_message(
         self,
         *,

@@ -11,6 +11,13 @@ from typing import ClassVar as _ClassVar, Optional as _Optional, Union as _Union
 
 DESCRIPTOR: _descriptor.FileDescriptor
 
+class HookKind(int, metaclass=_enum_type_wrapper.EnumTypeWrapper):
+    __slots__ = ()
+    HOOK_KIND_UNSPECIFIED: _ClassVar[HookKind]
+    HOOK_KIND_INCOMING: _ClassVar[HookKind]
+    HOOK_KIND_OUTGOING: _ClassVar[HookKind]
+    HOOK_KIND_COMMAND: _ClassVar[HookKind]
+
 class FileState(int, metaclass=_enum_type_wrapper.EnumTypeWrapper):
     __slots__ = ()
     FILE_STATE_UNSPECIFIED: _ClassVar[FileState]
@@ -41,6 +48,10 @@ class Visibility(int, metaclass=_enum_type_wrapper.EnumTypeWrapper):
     VISIBILITY_PUBLIC: _ClassVar[Visibility]
     VISIBILITY_PRIVATE: _ClassVar[Visibility]
     VISIBILITY_DIRECT: _ClassVar[Visibility]
+HOOK_KIND_UNSPECIFIED: HookKind
+HOOK_KIND_INCOMING: HookKind
+HOOK_KIND_OUTGOING: HookKind
+HOOK_KIND_COMMAND: HookKind
 FILE_STATE_UNSPECIFIED: FileState
 FILE_STATE_WAITING: FileState
 FILE_STATE_CLEAN: FileState
@@ -62,7 +73,7 @@ VISIBILITY_PRIVATE: Visibility
 VISIBILITY_DIRECT: Visibility
 
 class Event(_message.Message):
-    __slots__ = ("room", "seq", "time", "kind", "sender", "text", "target_seq", "person", "role", "name", "topic", "visibility", "reason", "changed_by_seq", "reaction", "thread_seq", "mentions", "mention_all", "mention_groups", "automatic", "released_by", "written", "gone_seqs", "files", "file_verdict", "origin", "branch", "due", "call", "recovered", "lost_office", "lost_since")
+    __slots__ = ("room", "seq", "time", "kind", "sender", "text", "target_seq", "person", "role", "name", "topic", "visibility", "reason", "changed_by_seq", "reaction", "thread_seq", "mentions", "mention_all", "mention_groups", "automatic", "released_by", "written", "gone_seqs", "files", "file_verdict", "origin", "branch", "due", "call", "recovered", "lost_office", "lost_since", "hook_kind", "hook_command", "hook_host")
     ROOM_FIELD_NUMBER: _ClassVar[int]
     SEQ_FIELD_NUMBER: _ClassVar[int]
     TIME_FIELD_NUMBER: _ClassVar[int]
@@ -95,6 +106,9 @@ class Event(_message.Message):
     RECOVERED_FIELD_NUMBER: _ClassVar[int]
     LOST_OFFICE_FIELD_NUMBER: _ClassVar[int]
     LOST_SINCE_FIELD_NUMBER: _ClassVar[int]
+    HOOK_KIND_FIELD_NUMBER: _ClassVar[int]
+    HOOK_COMMAND_FIELD_NUMBER: _ClassVar[int]
+    HOOK_HOST_FIELD_NUMBER: _ClassVar[int]
     room: str
     seq: int
     time: _timestamp_pb2.Timestamp
@@ -127,7 +141,10 @@ class Event(_message.Message):
     recovered: bool
     lost_office: str
     lost_since: _timestamp_pb2.Timestamp
-    def __init__(self, room: _Optional[str] = ..., seq: _Optional[int] = ..., time: _Optional[_Union[datetime.datetime, _timestamp_pb2.Timestamp, _Mapping]] = ..., kind: _Optional[str] = ..., sender: _Optional[str] = ..., text: _Optional[str] = ..., target_seq: _Optional[int] = ..., person: _Optional[str] = ..., role: _Optional[_Union[Role, str]] = ..., name: _Optional[str] = ..., topic: _Optional[str] = ..., visibility: _Optional[_Union[Visibility, str]] = ..., reason: _Optional[str] = ..., changed_by_seq: _Optional[int] = ..., reaction: _Optional[str] = ..., thread_seq: _Optional[int] = ..., mentions: _Optional[_Iterable[str]] = ..., mention_all: bool = ..., mention_groups: _Optional[_Iterable[str]] = ..., automatic: bool = ..., released_by: _Optional[str] = ..., written: _Optional[_Union[datetime.datetime, _timestamp_pb2.Timestamp, _Mapping]] = ..., gone_seqs: _Optional[_Iterable[int]] = ..., files: _Optional[_Iterable[_Union[File, _Mapping]]] = ..., file_verdict: _Optional[_Union[FileVerdict, _Mapping]] = ..., origin: _Optional[str] = ..., branch: _Optional[str] = ..., due: _Optional[_Union[datetime.datetime, _timestamp_pb2.Timestamp, _Mapping]] = ..., call: bool = ..., recovered: bool = ..., lost_office: _Optional[str] = ..., lost_since: _Optional[_Union[datetime.datetime, _timestamp_pb2.Timestamp, _Mapping]] = ...) -> None: ...
+    hook_kind: HookKind
+    hook_command: str
+    hook_host: str
+    def __init__(self, room: _Optional[str] = ..., seq: _Optional[int] = ..., time: _Optional[_Union[datetime.datetime, _timestamp_pb2.Timestamp, _Mapping]] = ..., kind: _Optional[str] = ..., sender: _Optional[str] = ..., text: _Optional[str] = ..., target_seq: _Optional[int] = ..., person: _Optional[str] = ..., role: _Optional[_Union[Role, str]] = ..., name: _Optional[str] = ..., topic: _Optional[str] = ..., visibility: _Optional[_Union[Visibility, str]] = ..., reason: _Optional[str] = ..., changed_by_seq: _Optional[int] = ..., reaction: _Optional[str] = ..., thread_seq: _Optional[int] = ..., mentions: _Optional[_Iterable[str]] = ..., mention_all: bool = ..., mention_groups: _Optional[_Iterable[str]] = ..., automatic: bool = ..., released_by: _Optional[str] = ..., written: _Optional[_Union[datetime.datetime, _timestamp_pb2.Timestamp, _Mapping]] = ..., gone_seqs: _Optional[_Iterable[int]] = ..., files: _Optional[_Iterable[_Union[File, _Mapping]]] = ..., file_verdict: _Optional[_Union[FileVerdict, _Mapping]] = ..., origin: _Optional[str] = ..., branch: _Optional[str] = ..., due: _Optional[_Union[datetime.datetime, _timestamp_pb2.Timestamp, _Mapping]] = ..., call: bool = ..., recovered: bool = ..., lost_office: _Optional[str] = ..., lost_since: _Optional[_Union[datetime.datetime, _timestamp_pb2.Timestamp, _Mapping]] = ..., hook_kind: _Optional[_Union[HookKind, str]] = ..., hook_command: _Optional[str] = ..., hook_host: _Optional[str] = ...) -> None: ...
 
 class File(_message.Message):
     __slots__ = ("name", "bytes", "media_type", "sha256", "state")

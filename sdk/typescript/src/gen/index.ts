@@ -5,6 +5,7 @@ export * from "./hansard/v1/audit_pb.js";
 export * from "./hansard/v1/call_pb.js";
 export * from "./hansard/v1/cluster_pb.js";
 export * from "./hansard/v1/event_pb.js";
+export * from "./hansard/v1/hook_pb.js";
 export * from "./hansard/v1/message_pb.js";
 export * from "./hansard/v1/office_pb.js";
 export * from "./hansard/v1/operator_pb.js";

@@ -14,7 +14,7 @@ import type { Message } from "@bufbuild/protobuf";
  * Describes the file hansard/v1/event.proto.
  */
 export const file_hansard_v1_event: GenFile = /*@__PURE__*/
-  fileDesc("ChZoYW5zYXJkL3YxL2V2ZW50LnByb3RvEgpoYW5zYXJkLnYxIvkFCgVFdmVudBIMCgRyb29tGAEgASgJEgsKA3NlcRgCIAEoBBIoCgR0aW1lGAMgASgLMhouZ29vZ2xlLnByb3RvYnVmLlRpbWVzdGFtcBIMCgRraW5kGAQgASgJEg4KBnNlbmRlchgFIAEoCRIMCgR0ZXh0GAYgASgJEhIKCnRhcmdldF9zZXEYByABKAQSDgoGcGVyc29uGAggASgJEh4KBHJvbGUYCSABKA4yEC5oYW5zYXJkLnYxLlJvbGUSDAoEbmFtZRgKIAEoCRINCgV0b3BpYxgLIAEoCRIqCgp2aXNpYmlsaXR5GAwgASgOMhYuaGFuc2FyZC52MS5WaXNpYmlsaXR5Eg4KBnJlYXNvbhgNIAEoCRIWCg5jaGFuZ2VkX2J5X3NlcRgOIAEoBBIQCghyZWFjdGlvbhgPIAEoCRISCgp0aHJlYWRfc2VxGBAgASgEEhAKCG1lbnRpb25zGBEgAygJEhMKC21lbnRpb25fYWxsGBIgASgIEhYKDm1lbnRpb25fZ3JvdXBzGBMgAygJEhEKCWF1dG9tYXRpYxgUIAEoCBITCgtyZWxlYXNlZF9ieRgoIAEoCRIrCgd3cml0dGVuGCkgASgLMhouZ29vZ2xlLnByb3RvYnVmLlRpbWVzdGFtcBIRCglnb25lX3NlcXMYMiADKAQSHwoFZmlsZXMYMyADKAsyEC5oYW5zYXJkLnYxLkZpbGUSLQoMZmlsZV92ZXJkaWN0GDQgASgLMhcuaGFuc2FyZC52MS5GaWxlVmVyZGljdBIOCgZvcmlnaW4YNSABKAkSDgoGYnJhbmNoGDYgASgJEicKA2R1ZRg3IAEoCzIaLmdvb2dsZS5wcm90b2J1Zi5UaW1lc3RhbXASDAoEY2FsbBg4IAEoCBIRCglyZWNvdmVyZWQYOSABKAgSEwoLbG9zdF9vZmZpY2UYOiABKAkSLgoKbG9zdF9zaW5jZRg7IAEoCzIaLmdvb2dsZS5wcm90b2J1Zi5UaW1lc3RhbXAibQoERmlsZRIMCgRuYW1lGAEgASgJEg0KBWJ5dGVzGAIgASgEEhIKCm1lZGlhX3R5cGUYAyABKAkSDgoGc2hhMjU2GAQgASgJEiQKBXN0YXRlGAUgASgOMhUuaGFuc2FyZC52MS5GaWxlU3RhdGUikQEKC0ZpbGVWZXJkaWN0EgwKBGZpbGUYASABKA0SJAoFc3RhdGUYAiABKA4yFS5oYW5zYXJkLnYxLkZpbGVTdGF0ZRIPCgdzY2FubmVyGAMgASgJEg0KBWZvdW5kGAQgASgJEi4KCnNpZ25hdHVyZXMYBSABKAsyGi5nb29nbGUucHJvdG9idWYuVGltZXN0YW1wIlwKA0dhcBIMCgRyb29tGAEgASgJEhAKCGZyb21fc2VxGAIgASgEEg4KBnRvX3NlcRgDIAEoBBIlCgZyZWFzb24YBCABKA4yFS5oYW5zYXJkLnYxLkdhcFJlYXNvbiqKAQoJRmlsZVN0YXRlEhoKFkZJTEVfU1RBVEVfVU5TUEVDSUZJRUQQABIWChJGSUxFX1NUQVRFX1dBSVRJTkcQARIUChBGSUxFX1NUQVRFX0NMRUFOEAISFwoTRklMRV9TVEFURV9JTkZFQ1RFRBADEhoKFkZJTEVfU1RBVEVfVU5TQ0FOTkFCTEUQBCqoAQoJR2FwUmVhc29uEhoKFkdBUF9SRUFTT05fVU5TUEVDSUZJRUQQABIXChNHQVBfUkVBU09OX1dJVEhIRUxEEAESIAocR0FQX1JFQVNPTl9CRUZPUkVfTUVNQkVSU0hJUBACEhgKFEdBUF9SRUFTT05fUkVURU5USU9OEAMSFQoRR0FQX1JFQVNPTl9FUkFTRUQQBBITCg9HQVBfUkVBU09OX0xPU1QQBSpNCgRSb2xlEhQKEFJPTEVfVU5TUEVDSUZJRUQQABIOCgpST0xFX09XTkVSEAESDwoLUk9MRV9NRU1CRVIQAhIOCgpST0xFX0dVRVNUEAMqbgoKVmlzaWJpbGl0eRIaChZWSVNJQklMSVRZX1VOU1BFQ0lGSUVEEAASFQoRVklTSUJJTElUWV9QVUJMSUMQARIWChJWSVNJQklMSVRZX1BSSVZBVEUQAhIVChFWSVNJQklMSVRZX0RJUkVDVBADYgZwcm90bzM", [file_google_protobuf_timestamp]);
+  fileDesc("ChZoYW5zYXJkL3YxL2V2ZW50LnByb3RvEgpoYW5zYXJkLnYxIssGCgVFdmVudBIMCgRyb29tGAEgASgJEgsKA3NlcRgCIAEoBBIoCgR0aW1lGAMgASgLMhouZ29vZ2xlLnByb3RvYnVmLlRpbWVzdGFtcBIMCgRraW5kGAQgASgJEg4KBnNlbmRlchgFIAEoCRIMCgR0ZXh0GAYgASgJEhIKCnRhcmdldF9zZXEYByABKAQSDgoGcGVyc29uGAggASgJEh4KBHJvbGUYCSABKA4yEC5oYW5zYXJkLnYxLlJvbGUSDAoEbmFtZRgKIAEoCRINCgV0b3BpYxgLIAEoCRIqCgp2aXNpYmlsaXR5GAwgASgOMhYuaGFuc2FyZC52MS5WaXNpYmlsaXR5Eg4KBnJlYXNvbhgNIAEoCRIWCg5jaGFuZ2VkX2J5X3NlcRgOIAEoBBIQCghyZWFjdGlvbhgPIAEoCRISCgp0aHJlYWRfc2VxGBAgASgEEhAKCG1lbnRpb25zGBEgAygJEhMKC21lbnRpb25fYWxsGBIgASgIEhYKDm1lbnRpb25fZ3JvdXBzGBMgAygJEhEKCWF1dG9tYXRpYxgUIAEoCBITCgtyZWxlYXNlZF9ieRgoIAEoCRIrCgd3cml0dGVuGCkgASgLMhouZ29vZ2xlLnByb3RvYnVmLlRpbWVzdGFtcBIRCglnb25lX3NlcXMYMiADKAQSHwoFZmlsZXMYMyADKAsyEC5oYW5zYXJkLnYxLkZpbGUSLQoMZmlsZV92ZXJkaWN0GDQgASgLMhcuaGFuc2FyZC52MS5GaWxlVmVyZGljdBIOCgZvcmlnaW4YNSABKAkSDgoGYnJhbmNoGDYgASgJEicKA2R1ZRg3IAEoCzIaLmdvb2dsZS5wcm90b2J1Zi5UaW1lc3RhbXASDAoEY2FsbBg4IAEoCBIRCglyZWNvdmVyZWQYOSABKAgSEwoLbG9zdF9vZmZpY2UYOiABKAkSLgoKbG9zdF9zaW5jZRg7IAEoCzIaLmdvb2dsZS5wcm90b2J1Zi5UaW1lc3RhbXASJwoJaG9va19raW5kGDwgASgOMhQuaGFuc2FyZC52MS5Ib29rS2luZBIUCgxob29rX2NvbW1hbmQYPSABKAkSEQoJaG9va19ob3N0GD4gASgJIm0KBEZpbGUSDAoEbmFtZRgBIAEoCRINCgVieXRlcxgCIAEoBBISCgptZWRpYV90eXBlGAMgASgJEg4KBnNoYTI1NhgEIAEoCRIkCgVzdGF0ZRgFIAEoDjIVLmhhbnNhcmQudjEuRmlsZVN0YXRlIpEBCgtGaWxlVmVyZGljdBIMCgRmaWxlGAEgASgNEiQKBXN0YXRlGAIgASgOMhUuaGFuc2FyZC52MS5GaWxlU3RhdGUSDwoHc2Nhbm5lchgDIAEoCRINCgVmb3VuZBgEIAEoCRIuCgpzaWduYXR1cmVzGAUgASgLMhouZ29vZ2xlLnByb3RvYnVmLlRpbWVzdGFtcCJcCgNHYXASDAoEcm9vbRgBIAEoCRIQCghmcm9tX3NlcRgCIAEoBBIOCgZ0b19zZXEYAyABKAQSJQoGcmVhc29uGAQgASgOMhUuaGFuc2FyZC52MS5HYXBSZWFzb24qbAoISG9va0tpbmQSGQoVSE9PS19LSU5EX1VOU1BFQ0lGSUVEEAASFgoSSE9PS19LSU5EX0lOQ09NSU5HEAESFgoSSE9PS19LSU5EX09VVEdPSU5HEAISFQoRSE9PS19LSU5EX0NPTU1BTkQQAyqKAQoJRmlsZVN0YXRlEhoKFkZJTEVfU1RBVEVfVU5TUEVDSUZJRUQQABIWChJGSUxFX1NUQVRFX1dBSVRJTkcQARIUChBGSUxFX1NUQVRFX0NMRUFOEAISFwoTRklMRV9TVEFURV9JTkZFQ1RFRBADEhoKFkZJTEVfU1RBVEVfVU5TQ0FOTkFCTEUQBCqoAQoJR2FwUmVhc29uEhoKFkdBUF9SRUFTT05fVU5TUEVDSUZJRUQQABIXChNHQVBfUkVBU09OX1dJVEhIRUxEEAESIAocR0FQX1JFQVNPTl9CRUZPUkVfTUVNQkVSU0hJUBACEhgKFEdBUF9SRUFTT05fUkVURU5USU9OEAMSFQoRR0FQX1JFQVNPTl9FUkFTRUQQBBITCg9HQVBfUkVBU09OX0xPU1QQBSpNCgRSb2xlEhQKEFJPTEVfVU5TUEVDSUZJRUQQABIOCgpST0xFX09XTkVSEAESDwoLUk9MRV9NRU1CRVIQAhIOCgpST0xFX0dVRVNUEAMqbgoKVmlzaWJpbGl0eRIaChZWSVNJQklMSVRZX1VOU1BFQ0lGSUVEEAASFQoRVklTSUJJTElUWV9QVUJMSUMQARIWChJWSVNJQklMSVRZX1BSSVZBVEUQAhIVChFWSVNJQklMSVRZX0RJUkVDVBADYgZwcm90bzM", [file_google_protobuf_timestamp]);
 
 /**
  * One entry of a room, identified by `(room, seq)`. Seqs are consecutive and start at 1, which is the room's creation.
@@ -51,7 +51,8 @@ export type Event = Message<"hansard.v1.Event"> & {
    * Current kinds: room_created, message, edit, redaction, joined, left, invited, removed, role, owner_named, topic,
    * reaction, reaction_ended, pinned, unpinned, erased, expired, file_judged, file_released, closed, room_restored,
    * branch_linked, branch_rejoined, renamed, archived, unarchived, made_private, history_shared, history_unshared,
-   * acknowledgement_asked, acknowledged, acknowledgement_reminded, posting_restricted, posting_opened, call_joined.
+   * acknowledgement_asked, acknowledged, acknowledgement_reminded, posting_restricted, posting_opened, call_joined,
+   * hook_added, hook_rotated, hook_resumed, hook_removed.
    * Auditors also see scheduled, schedule_cancelled and schedule_failed.
    *
    * @generated from field: string kind = 4;
@@ -80,12 +81,15 @@ export type Event = Message<"hansard.v1.Event"> & {
    *
    * room_restored: the last seq before the lost range.
    *
+   * hook_resumed: if undelivered messages were skipped, the last seq before them. hook_removed: the seq of the
+   * `hook_added` entry.
+   *
    * @generated from field: uint64 target_seq = 7;
    */
   targetSeq: bigint;
 
   /**
-   * invited, removed, role: the id of the affected user.
+   * invited, removed, role: the id of the affected user. The hook kinds: the id of the webhook and its bot.
    *
    * @generated from field: string person = 8;
    */
@@ -261,6 +265,27 @@ export type Event = Message<"hansard.v1.Event"> & {
    * @generated from field: google.protobuf.Timestamp lost_since = 59;
    */
   lostSince?: Timestamp | undefined;
+
+  /**
+   * hook_added: the kind of webhook.
+   *
+   * @generated from field: hansard.v1.HookKind hook_kind = 60;
+   */
+  hookKind: HookKind;
+
+  /**
+   * hook_added, for a slash command: the command word, without the slash.
+   *
+   * @generated from field: string hook_command = 61;
+   */
+  hookCommand: string;
+
+  /**
+   * hook_added, for an outgoing webhook or a slash command: the host that receives the room's messages.
+   *
+   * @generated from field: string hook_host = 62;
+   */
+  hookHost: string;
 };
 
 /**
@@ -412,6 +437,47 @@ export const GapSchema: GenMessage<Gap> = /*@__PURE__*/
   messageDesc(file_hansard_v1_event, 3);
 
 /**
+ * The kind of a webhook.
+ *
+ * @generated from enum hansard.v1.HookKind
+ */
+export enum HookKind {
+  /**
+   * Not set.
+   *
+   * @generated from enum value: HOOK_KIND_UNSPECIFIED = 0;
+   */
+  UNSPECIFIED = 0,
+
+  /**
+   * Posts the requests that arrive at a secret URL.
+   *
+   * @generated from enum value: HOOK_KIND_INCOMING = 1;
+   */
+  INCOMING = 1,
+
+  /**
+   * Sends the room's messages, edits and deletions to a URL.
+   *
+   * @generated from enum value: HOOK_KIND_OUTGOING = 2;
+   */
+  OUTGOING = 2,
+
+  /**
+   * A slash command: sends the messages that start with its command word to a URL.
+   *
+   * @generated from enum value: HOOK_KIND_COMMAND = 3;
+   */
+  COMMAND = 3,
+}
+
+/**
+ * Describes the enum hansard.v1.HookKind.
+ */
+export const HookKindSchema: GenEnum<HookKind> = /*@__PURE__*/
+  enumDesc(file_hansard_v1_event, 0);
+
+/**
  * A file's virus scan state.
  *
  * @generated from enum hansard.v1.FileState
@@ -457,7 +523,7 @@ export enum FileState {
  * Describes the enum hansard.v1.FileState.
  */
 export const FileStateSchema: GenEnum<FileState> = /*@__PURE__*/
-  enumDesc(file_hansard_v1_event, 0);
+  enumDesc(file_hansard_v1_event, 1);
 
 /**
  * The reason for a gap.
@@ -513,7 +579,7 @@ export enum GapReason {
  * Describes the enum hansard.v1.GapReason.
  */
 export const GapReasonSchema: GenEnum<GapReason> = /*@__PURE__*/
-  enumDesc(file_hansard_v1_event, 1);
+  enumDesc(file_hansard_v1_event, 2);
 
 /**
  * A member's role.
@@ -554,7 +620,7 @@ export enum Role {
  * Describes the enum hansard.v1.Role.
  */
 export const RoleSchema: GenEnum<Role> = /*@__PURE__*/
-  enumDesc(file_hansard_v1_event, 2);
+  enumDesc(file_hansard_v1_event, 3);
 
 /**
  * A room's visibility, which determines who can find and join it.
@@ -595,5 +661,5 @@ export enum Visibility {
  * Describes the enum hansard.v1.Visibility.
  */
 export const VisibilitySchema: GenEnum<Visibility> = /*@__PURE__*/
-  enumDesc(file_hansard_v1_event, 3);
+  enumDesc(file_hansard_v1_event, 4);
 
