@@ -34,6 +34,7 @@ mod files;
 mod follow;
 mod follows;
 mod heartbeat;
+mod hooks;
 mod id;
 mod messages;
 mod nearest;
@@ -71,6 +72,7 @@ pub use error::{ClientError, Detail};
 pub use files::{Attachment, FilePlace};
 pub use follow::{Follow, Item, Start};
 pub use hansard_evidence::History;
+pub use hooks::HookSecret;
 pub use id::RequestId;
 /// The traits that generic callers of [`Client::call`] need.
 pub use prost::{Message, Name};

@@ -15,7 +15,7 @@ pub(super) const GROUPS: [(&str, &str); 6] = [
     ("For users (rooms and colleagues)", "room dm directory contact group avatar emoji"),
     ("For administrators and compliance staff", "people token operator policy audit"),
     ("For cluster operators", "node router worker cluster backup recover recover-office key debug"),
-    ("For developers", "dev load proto completions"),
+    ("For developers", "hook dev load proto completions"),
 ];
 
 /// Replaces the flat list of commands in the top-level help.

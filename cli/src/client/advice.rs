@@ -9,7 +9,15 @@ use hansard_proto::reason;
 #[error("deactivating the account")]
 pub(super) struct Deactivation;
 
+/// Marks a reused request id as coming from `hook create` or `hook rotate`, which generate a secret in each run.
+#[derive(Debug, thiserror::Error)]
+#[error("an earlier run with this request id has reached the cluster, and its secret cannot be shown again")]
+pub(super) struct NewSecret;
+
 pub(crate) fn advice(error: &anyhow::Error) -> Option<&'static str> {
+    if error.is::<NewSecret>() {
+        return Some("if `hansard hook list` shows the webhook, run `hansard hook rotate` without --request-id");
+    }
     let is_deactivation = error.is::<Deactivation>();
     let error = error.downcast_ref::<ClientError>()?;
     Some(match error {

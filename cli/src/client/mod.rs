@@ -16,6 +16,7 @@ mod followed;
 mod forecast;
 mod groups;
 mod history;
+mod hooks;
 mod isolation;
 mod links;
 mod messages;
@@ -130,6 +131,8 @@ pub(crate) enum ClientCommand {
     Group(groups::GroupArgs),
     /// Manage custom emoji.
     Emoji(pictures::EmojiArgs),
+    /// Connect a room to other programs with webhooks and slash commands.
+    Hook(hooks::HookArgs),
     /// Show, test and change the policy that controls who can communicate with whom.
     Policy(policy::PolicyArgs),
     /// Request and approve contacts between users, where the policy requires it.
@@ -177,6 +180,7 @@ pub(crate) async fn run(command: ClientCommand) -> Result<Exit> {
         ClientCommand::Face(args) => pictures::avatar(&args).await,
         ClientCommand::Group(args) => groups::run(&args).await,
         ClientCommand::Emoji(args) => pictures::emoji(&args).await,
+        ClientCommand::Hook(args) => hooks::run(&args).await,
         ClientCommand::Policy(args) => policy::run(args).await,
         ClientCommand::Contact(args) => policy::contact(args).await,
         ClientCommand::Operator(args) => operator::run(args.command).await,

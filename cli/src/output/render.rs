@@ -6,7 +6,7 @@ use chrono::{DateTime, Local, TimeZone};
 use comfy_table::{Table, presets};
 use hansard_client::{
     Message, Name,
-    v1::{Event, File, FileState, ReactionCount, Visibility},
+    v1::{Event, File, FileState, HookKind, ReactionCount, Visibility},
 };
 use hansard_proto::json;
 use prost_types::Timestamp;
@@ -159,6 +159,13 @@ pub(crate) fn event_at(event: &Event, time: fn(i64) -> String, sender: &str, per
         "acknowledgement_asked" => format!("requested confirmation of {} by {due}", event.target_seq),
         "acknowledged" => format!("confirmed {}", event.target_seq),
         "acknowledgement_reminded" => format!("reminded members to confirm {}", event.target_seq),
+        "hook_added" => describe_new_hook(event, person),
+        "hook_rotated" => format!("replaced the secret of the webhook of {person}"),
+        "hook_resumed" if event.target_seq > 0 => {
+            format!("resumed the webhook of {person}, and skipped the messages after {}", event.target_seq)
+        }
+        "hook_resumed" => format!("resumed the webhook of {person}"),
+        "hook_removed" => format!("revoked the webhook of {person}"),
         "scheduled" => format!("scheduled for {due}: {}", event.text),
         "schedule_cancelled" => format!("cancelled scheduled message {}", event.target_seq),
         "schedule_failed" => format!("scheduled message {} was not sent{reason_suffix}", event.target_seq),
@@ -208,6 +215,16 @@ fn describe_verdict(event: &Event) -> String {
     };
     let found = if verdict.found.is_empty() { String::new() } else { format!(": {}", verdict.found) };
     format!("file {} of {} {state}{found}", verdict.file, event.target_seq)
+}
+
+fn describe_new_hook(event: &Event, bot: &str) -> String {
+    let host = &event.hook_host;
+    match event.hook_kind() {
+        HookKind::Incoming => format!("added an incoming webhook, which posts as {bot}"),
+        HookKind::Outgoing => format!("added an outgoing webhook: {bot} sends this room's messages to {host}"),
+        HookKind::Command => format!("added the command /{}: {bot} sends its uses to {host}", event.hook_command),
+        HookKind::Unspecified => format!("added a webhook for {bot}"),
+    }
 }
 
 fn seqs(seqs: &[u64]) -> String {
