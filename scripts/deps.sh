@@ -55,7 +55,7 @@ for purpose in "$@"; do
         # Shifts the clock in tests that would otherwise wait for a week.
         want_any libfaketime /usr/lib/*/faketime/libfaketimeMT.so.1
         # scripts/tools.sh unpacks some packages as an ordinary user, who can't fetch the package lists.
-        ! command -v apt-cache >/dev/null || apt-cache show prometheus slapd samba-ad-dc clamav-daemon c-icap nginx haproxy caddy >/dev/null 2>&1 || lists=missing
+        ! command -v apt-cache >/dev/null || apt-cache show prometheus prometheus-alertmanager slapd samba-ad-dc clamav-daemon c-icap nginx haproxy caddy >/dev/null 2>&1 || lists=missing
         ;;
     faults)
         # Fault injection for the chaos tests.

@@ -20,6 +20,7 @@ SEAWEEDFS=4.48
 SCIM='scim2-cli==0.6.0 scim2-tester==0.6.5 scim-sanity==0.7.4'
 # Hypothesis is pinned, so that a seed always generates the same requests.
 OPENAPI='schemathesis==4.32.5 hypothesis==6.179.0 openapi-spec-validator==0.9.0'
+SENDERS='slack_sdk==3.53.0 apprise==2.4.0 standardwebhooks==1.4.2'
 RUFF=0.17.8
 MYPY=2.5.0
 CARGO_DENY=0.19.0
@@ -41,11 +42,12 @@ folder_of() {
     seaweedfs) echo "$tools/seaweedfs-$SEAWEEDFS" ;;
     scim) echo "$tools/scim-$(echo "$SCIM" | tr -dc '0-9.=' | tr -s = -)" ;;
     openapi) echo "$tools/openapi$(echo "$OPENAPI" | tr -dc '0-9.=' | tr -s = -)" ;;
+    senders) echo "$tools/senders$(echo "$SENDERS" | tr -dc '0-9.=' | tr -s = -)" ;;
     python-lint) echo "$tools/python-lint-$RUFF-$MYPY" ;;
     cargo-deny) echo "$tools/cargo-deny-$CARGO_DENY" ;;
     mdbook) echo "$tools/mdbook-$MDBOOK" ;;
     kubernetes) echo "$tools/kubernetes-$KUBERNETES" ;;
-    prometheus | slapd | samba | scanners | proxies) echo "$tools/$1" ;;
+    prometheus | alertmanager | slapd | samba | scanners | proxies) echo "$tools/$1" ;;
     web) echo "$here/../web/node_modules" ;;
     *)
         echo "tools.sh: unknown tool: $1" >&2
@@ -143,11 +145,14 @@ fetch() { # tool: downloads it into the current folder
     scim) from_pypi $SCIM ;;
     # shellcheck disable=SC2086
     openapi) from_pypi $OPENAPI ;;
+    # shellcheck disable=SC2086
+    senders) from_pypi $SENDERS ;;
     python-lint) from_pypi "ruff==$RUFF" "mypy==$MYPY" types-PyYAML==6.0.12.20261217 ;;
     cargo-deny) rust_tool cargo-deny "$CARGO_DENY" ;;
     mdbook) rust_tool mdbook "$MDBOOK" ;;
     kubernetes) kubernetes ;;
     prometheus) from_debian prometheus ;;
+    alertmanager) from_debian prometheus-alertmanager ;;
     slapd) from_debian slapd ldap-utils libodbc2 libltdl7 libwrap0 ;;
     # shellcheck disable=SC2046
     samba) from_debian $(with_missing samba-ad-dc samba-ad-provision) ;;
@@ -180,5 +185,5 @@ get() { # tool: prints its folder
     echo "$folder"
 }
 
-[ "$*" != all ] || set -- node buf oidc-provider manifests kubectl grafana seaweedfs scim openapi python-lint prometheus slapd samba scanners proxies web
+[ "$*" != all ] || set -- node buf oidc-provider manifests kubectl grafana seaweedfs scim openapi senders python-lint prometheus alertmanager slapd samba scanners proxies web
 for tool in "$@"; do get "$tool"; done

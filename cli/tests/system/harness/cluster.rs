@@ -163,6 +163,7 @@ impl Cluster {
         command
             .args(args)
             .env("HANSARD_ROUTER", &self.ready.routers[router].grpc)
+            .env("HANSARD_URL", &self.ready.routers[router].url)
             .env("HANSARD_TOKEN", self.token(who));
         command
     }
