@@ -14,6 +14,7 @@ use hansard_router_base::metrics::Metrics;
 use hansard_router_base::own_update::OwnUpdate;
 use hansard_router_base::pace::{self, Pace};
 use hansard_router_base::principal::Principal;
+use hansard_router_base::proxies::TrustedProxies;
 use hansard_router_base::reason;
 use hansard_router_base::refusals::Refusals;
 use hansard_router_base::refuse::{self, Fault};
@@ -27,6 +28,7 @@ use tokio::time::Instant;
 
 use crate::admission::AdmissionControl;
 use crate::file_store::{self, Store};
+use crate::hook_limits::HookLimits;
 use crate::presence::PresenceRelay;
 use crate::room_sync::RoomSync;
 
@@ -43,6 +45,8 @@ pub(crate) struct Edge {
     /// The settings for audio and video calls.
     pub(crate) calls: CallConfig,
     pub(crate) admission: AdmissionControl,
+    pub(crate) hook_limits: HookLimits,
+    pub(crate) proxies: TrustedProxies,
     pub(crate) sessions: Arc<Sessions>,
     pub(crate) metrics: Arc<Metrics>,
 }

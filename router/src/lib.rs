@@ -23,6 +23,8 @@ mod files;
 pub mod fuzzing;
 mod grpc;
 mod hellos;
+mod hook_limits;
+mod hooks;
 mod http;
 mod jobs;
 mod links;

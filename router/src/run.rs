@@ -208,6 +208,8 @@ pub(crate) async fn build(
         sign_in: Arc::new(SignIn::new(config, identity.clone(), ldap, transport)),
         calls: config.calls.clone(),
         admission: AdmissionControl::new(identity.clone()),
+        hook_limits: Default::default(),
+        proxies: config.proxies()?,
         room_sync: Default::default(),
         upstream,
         hubs,

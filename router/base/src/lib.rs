@@ -13,6 +13,7 @@ pub mod metrics;
 pub mod own_update;
 pub mod pace;
 pub mod principal;
+pub mod proxies;
 pub mod reason;
 pub mod refusals;
 pub mod refuse;

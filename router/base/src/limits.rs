@@ -226,6 +226,43 @@ pub const KEEP_ALIVE: Duration = Duration::from_secs(620);
 /// own timeouts, which report a reason.
 pub const RESPONSE_STALL_TIMEOUT: Duration = Duration::from_secs(60);
 
+/// Bytes in the body of a webhook or a Slack API call. An alert with hundreds of instances fits.
+pub const HOOK_BODY_BYTES: usize = 1 << 20;
+/// How long such a body may take to arrive.
+pub const HOOK_BODY_TIMEOUT: Duration = Duration::from_secs(5);
+/// How long such a request is retried inside the router, since many senders never retry by themselves.
+pub const HOOK_TIMEOUT: Duration = Duration::from_secs(10);
+/// The pause between those retries.
+pub const HOOK_RETRY_PAUSE: Duration = Duration::from_millis(250);
+/// Requests per second of one webhook on one router: far more than anyone can read.
+pub const HOOK_RATE: u32 = 50;
+/// The burst size of one webhook, in requests. It covers the alerts of a large outage.
+pub const HOOK_BURST: u32 = 1_000;
+/// Each of these many bytes in a body counts as a further request, because parsing takes time.
+pub const HOOK_BYTES_PER_REQUEST: usize = 16 << 10;
+/// Webhook requests in progress per router.
+pub const HOOK_REQUESTS: usize = 2_048;
+/// Requests in progress per webhook. Further requests wait.
+pub const HOOK_REQUESTS_PER_HOOK: usize = 16;
+/// A body above this many bytes, or of unknown length, counts as large.
+pub const SMALL_BODY_BYTES: usize = 64 << 10;
+/// Large bodies in memory per router.
+pub const LARGE_BODIES: usize = 64;
+/// Large bodies in memory per user, together with the user's bots and webhooks.
+pub const LARGE_BODIES_PER_PERSON: usize = 8;
+/// Large bodies in memory per webhook or bot.
+pub const LARGE_BODIES_PER_SENDER: usize = 2;
+/// The capacity of the cache of valid webhook URLs, whose requests never wait behind those with wrong secrets.
+pub const CACHED_HOOKS: usize = 32_768;
+/// Concurrent lookups of other webhook URLs, per shard. Anyone can invent a URL, and each costs a read at a node.
+pub const HOOK_LOOKUPS_PER_SHARD: usize = 8;
+/// The share of [`HOOK_LOOKUPS_PER_SHARD`] that one client address can use.
+pub const HOOK_LOOKUPS_PER_ADDRESS: usize = 2;
+/// How long a wrong secret keeps its lookup slot. This limits an address to 200 wrong secrets per second and shard.
+pub const WRONG_SECRET_PAUSE: Duration = Duration::from_millis(10);
+/// Slack API calls per address whose bodies are being read in search of a token.
+pub const ANONYMOUS_BODIES_PER_ADDRESS: usize = 64;
+
 /// The rate limit cost of a follow, in frames. It also applies to each cursor in a hello. One burst covers the maximum
 /// number of follows of a session.
 pub const FOLLOW_COST: u32 = 10;

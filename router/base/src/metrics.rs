@@ -18,6 +18,15 @@ pub struct ReasonLabel {
     pub reason: String,
 }
 
+/// The labels of a request to a webhook URL or the Slack API.
+#[derive(Debug, Clone, PartialEq, Eq, Hash, EncodeLabelSet)]
+pub struct HookOutcome {
+    /// `incoming`, `response` or `slack_api`.
+    pub endpoint: &'static str,
+    /// `ok`, `held_for_review`, or the error word that the sender received.
+    pub outcome: &'static str,
+}
+
 #[derive(Debug, Clone, PartialEq, Eq, Hash, EncodeLabelSet)]
 pub struct Carrier {
     /// `grpc`, `websocket_json`, `websocket_proto` or `trunk`.
@@ -94,6 +103,7 @@ pub struct Metrics {
     pub ldap_blocked_deactivations: Gauge,
     pub file_bytes_in: Counter,
     pub file_bytes_out: Counter,
+    pub hook_requests: Family<HookOutcome, Counter>,
 }
 
 impl Metrics {
@@ -131,6 +141,7 @@ impl Metrics {
             ldap_blocked_deactivations: Gauge::default(),
             file_bytes_in: Counter::default(),
             file_bytes_out: Counter::default(),
+            hook_requests: Family::default(),
         };
         registry.register(|to| {
             let to = to.sub_registry_with_prefix("router");
@@ -174,6 +185,7 @@ impl Metrics {
             to.register("ldap_leavers_held", "Blocked LDAP deactivations", metrics.ldap_blocked_deactivations.clone());
             to.register("file_bytes_in", "File bytes uploaded", metrics.file_bytes_in.clone());
             to.register("file_bytes_out", "File bytes downloaded", metrics.file_bytes_out.clone());
+            to.register("hook_requests", "Requests to webhook URLs and the Slack API", metrics.hook_requests.clone());
         });
         metrics
     }
@@ -186,6 +198,10 @@ impl Metrics {
 
     pub fn sign_in_refused(&self, reason: &str) {
         self.sign_ins_refused.get_or_create(&ReasonLabel { reason: reason.to_owned() }).inc();
+    }
+
+    pub fn hook_request(&self, endpoint: &'static str, outcome: &'static str) {
+        self.hook_requests.get_or_create(&HookOutcome { endpoint, outcome }).inc();
     }
 
     /// Records the latency of a finished call to a node, and counts it if it failed.

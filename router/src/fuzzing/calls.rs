@@ -49,6 +49,7 @@ impl Calls {
             tls: None,
             client_tls: None,
             allow_plaintext: false,
+            trusted_proxies: Vec::new(),
             jwks: jwks.display().to_string(),
             jwks_ca: None,
             issuer: "issuer".to_owned(),

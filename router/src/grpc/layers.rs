@@ -5,6 +5,7 @@ use std::pin::Pin;
 use std::sync::Arc;
 use std::task::{Context, Poll};
 
+use axum::extract::State;
 use hansard_proto::status;
 use hansard_router_base::limits::UNARY_TIMEOUT;
 use hansard_router_base::{reason, refuse};
@@ -17,6 +18,18 @@ use tracing::Instrument;
 
 use crate::edge::Edge;
 use crate::{admission, grpc};
+
+/// Replaces the address of a trusted proxy with that of its client.
+pub(super) async fn set_client_address(
+    State(edge): State<Arc<Edge>>,
+    mut request: axum::extract::Request,
+) -> axum::extract::Request {
+    let client = request.extensions().get::<PeerInfo>().map(|peer| edge.proxies.client(peer, request.headers()));
+    if let Some(client) = client {
+        request.extensions_mut().insert(client);
+    }
+    request
+}
 
 /// Builds the middleware stack. The outermost layer comes first.
 pub(crate) fn stack<S, B>(

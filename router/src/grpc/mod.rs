@@ -68,10 +68,11 @@ pub(crate) async fn serve(
     };
     #[expect(clippy::disallowed_methods, reason = "waits once for the drain")]
     tokio::spawn(follow_drain);
+    let client_address = axum::middleware::map_request_with_state(edge.clone(), layers::set_client_address);
     let files = files::routes().with_state(edge.clone());
     let calls = layers::stack(edge.clone(), Calls { edge });
     // File transfers are served here too, so that a client can reuse its gRPC connection.
-    let mut routes = Routes::from(files.fallback_service(calls)).add_service(health);
+    let mut routes = Routes::from(files.fallback_service(calls).layer(client_address)).add_service(health);
     if enable_reflection {
         routes = reflection::add_to(routes);
     }

@@ -4,18 +4,21 @@ mod archive;
 mod call;
 mod files;
 mod heads;
+mod hooks;
 mod openapi;
 mod permit_body;
 mod policy;
 mod routes;
 mod scim;
+mod slack_api;
+mod slack_errors;
 mod stall;
 
 use std::convert::Infallible;
 use std::sync::{Arc, OnceLock};
 
+use axum::Router;
 use axum::response::Response;
-use axum::{Extension, Router};
 use futures_util::StreamExt;
 use hansard_router_base::limits::{HEADER_BYTES, KEEP_ALIVE};
 use hansard_runtime::Drain;
@@ -24,7 +27,7 @@ use http::Request;
 use hyper::server::conn::http1;
 use hyper_util::rt::{TokioIo, TokioTimer};
 use hyper_util::service::TowerToHyperService;
-use tower::{Layer, ServiceExt};
+use tower::ServiceExt;
 
 use crate::edge::Edge;
 use crate::websocket::Accepted;
@@ -52,16 +55,19 @@ async fn serve_one(edge: Arc<Edge>, io: PeerIo, routes: Router, mut drain: Drain
     let (info, request_state) = (io.info().clone(), RequestState::default());
     let (admittance, handler_state) = (info.admittance.clone(), request_state.clone());
     let websocket = Arc::new(OnceLock::new());
-    let accepted = websocket.clone();
-    let routes = Extension(info).layer(routes);
-    let routes = tower::service_fn(move |request: Request<hyper::body::Incoming>| {
+    let (accepted, handler_edge) = (websocket.clone(), edge.clone());
+    let routes = tower::service_fn(move |mut request: Request<hyper::body::Incoming>| {
+        // A proxy sends the requests of many clients over one connection.
+        let client = handler_edge.proxies.client(&info, request.headers());
+        let address = client.address.clone();
+        request.extensions_mut().insert(client);
         let (routes, admittance, request_state) = (routes.clone(), admittance.clone(), handler_state.clone());
         let accepted = accepted.clone();
         async move {
             request_state.begin();
             let response: Response = routes.oneshot(request).await?;
             if let Some(websocket) = response.extensions().get::<Accepted>() {
-                accepted.get_or_init(|| *websocket);
+                accepted.get_or_init(|| (*websocket, address));
             } else {
                 request_state.end();
                 admittance.keep_open();
@@ -86,10 +92,10 @@ async fn serve_one(edge: Arc<Edge>, io: PeerIo, routes: Router, mut drain: Drain
     match (ended, websocket.get()) {
         // Clients disconnect in all kinds of ways, so these errors are logged only at debug level.
         (Err(error), _) => tracing::debug!(%error, "HTTP connection failed"),
-        (Ok(()), Some(websocket)) => {
+        (Ok(()), Some((websocket, address))) => {
             // A session has deadlines of its own, and needs none of the wrappers.
             let http1::Parts { io, read_buf, .. } = connection.into_parts();
-            websocket.begin(edge, io.into_inner().into_inner().into_inner(), &read_buf);
+            websocket.begin(edge, io.into_inner().into_inner().into_inner(), address, &read_buf);
         }
         (Ok(()), None) => {}
     }

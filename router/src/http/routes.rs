@@ -10,7 +10,7 @@ use axum::routing::{any, get, post};
 use hansard_router_base::http_util::response;
 use hansard_router_identity::sign_in;
 
-use super::{archive, call, files, openapi, policy, scim};
+use super::{archive, call, files, hooks, openapi, policy, scim, slack_api};
 use crate::edge::Edge;
 use crate::websocket;
 
@@ -20,6 +20,8 @@ pub(super) fn table(edge: Arc<Edge>) -> Router {
         .route(call::PATH, post(call::handle).fallback(response::only_post))
         .route(archive::PATH, post(archive::handle).fallback(response::only_post))
         .route(openapi::PATH, get(openapi::handle))
+        .route(hooks::PATH, post(hooks::handle).fallback(response::only_post))
+        .route(slack_api::PATH, get(slack_api::handle).post(slack_api::handle))
         .route(scim::PATH, any(scim::handle))
         .merge(sign_in::routes().with_state(edge.sign_in.clone()))
         .merge(crate::files::routes())

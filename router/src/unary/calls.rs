@@ -83,7 +83,8 @@ async fn allowed_link(cx: &Cx<'_>, room: RoomId, own_link: &str, ids: &[&[u8; 16
 /// Returns the commit of an earlier attempt, if any. The router must not refuse a request that is already committed.
 async fn first_commit(cx: &Cx<'_>, retry: Proposal, generated_link: bool) -> Result<Option<v1::Commit>, Fault> {
     let (request_id, action) = (convert::bytes(retry.request), retry.action.encode().into());
-    let call = Call::FindOutcome(FindOutcome { request_id, action, content: retry.content, generated_link });
+    let find = FindOutcome { request_id, action, content: retry.content, generated_link, any_content: false };
+    let call = Call::FindOutcome(find);
     match cx.call_node(Target::Room(retry.room), call).await {
         Ok(Outcome::Proposed(first)) => Ok(Some(v1::Commit {
             room: retry.room.to_string(),

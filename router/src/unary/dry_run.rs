@@ -24,14 +24,19 @@ impl Serve for v1::RehearsePolicyRequest {
         }
         let wire::LookAtShard { case, reason, .. } = access_request(cx, self.look)?;
         let (cursor, shards) = (PageCursor::read(&self.page_token)?, cx.confirmed_shards().await?);
-        let encoded_policy = policy::resolve(cx, &self.text).await?.encode().into();
+        let draft = policy::resolve(cx, &self.text).await?;
         if cursor.shard >= shards {
             return Ok(v1::RehearsePolicyResponse::default());
         }
-        let wanted =
-            wire::RehearseRooms { book: encoded_policy, after: cursor.after_bytes(), days: self.days, case, reason };
-        let Outcome::Rehearsal(page) = cx.call_node(Target::Ordinal(cursor.shard), Call::RehearseRooms(wanted)).await?
-        else {
+        let wanted = wire::RehearseRooms {
+            book: draft.encode().into(),
+            after: cursor.after_bytes(),
+            days: self.days,
+            case,
+            reason,
+        };
+        let result = cx.call_node(Target::Ordinal(cursor.shard), Call::RehearseRooms(wanted)).await;
+        let Outcome::Rehearsal(page) = result.map_err(policy::explain_old_node(draft.min_level()))? else {
             return Err(unexpected_response());
         };
         let next = match convert::room(&page.next) {

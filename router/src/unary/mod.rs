@@ -16,6 +16,7 @@ mod dry_run;
 mod erasure;
 mod failover;
 mod group_dms;
+mod hooks;
 mod legacy;
 mod lists;
 mod messages;

@@ -6,7 +6,7 @@ use bytes::Bytes;
 use hansard_domain::limits::{MAX_PAGE, MAX_REASON_BYTES, MAX_SUBJECT_BYTES};
 use hansard_domain::meta::compliance::policy::{Policy, PolicyAction};
 use hansard_domain::meta::identity::Attribute;
-use hansard_domain::{GroupId, PersonId, Refusal, RoomId};
+use hansard_domain::{GroupId, PersonId, Refusal, RoomId, level};
 use hansard_policy::rules::{Draft, TextError};
 use hansard_proto::cluster::v1 as wire;
 use hansard_proto::cluster::v1::node_call::Call;
@@ -21,6 +21,7 @@ use hansard_router_base::{convert, reason};
 use tonic::Code;
 
 use super::account::approval_from_result;
+use super::hooks::level_too_low_if_unknown;
 use super::page::PageCursor;
 use super::{Cx, Serve, views};
 
@@ -108,12 +109,18 @@ async fn find_person(cx: &Cx<'_>, name: &str) -> Result<Option<PersonId>, Fault>
     }
 }
 
+/// Explains the refusal by a node that cannot decode a policy of this feature level.
+pub(super) fn explain_old_node(min_level: u64) -> impl Fn(Fault) -> Fault {
+    move |fault| if min_level >= level::HOOKS { level_too_low_if_unknown(fault) } else { fault }
+}
+
 impl Serve for v1::ProposePolicyRequest {
     async fn serve(self, cx: &Cx<'_>) -> Result<Self::Response, Fault> {
         let request = fields::request(&self.request_id)?;
         cx.only_operators()?;
         let policy = resolve(cx, &self.text).await?;
-        let done = cx.change_policy(request, &PolicyAction::Propose(Box::new(policy))).await?;
+        let explain = explain_old_node(policy.min_level());
+        let done = cx.change_policy(request, &PolicyAction::Propose(Box::new(policy))).await.map_err(explain)?;
         Ok(v1::ProposePolicyResponse { act: approval_from_result(cx, &done).await? })
     }
 }
@@ -131,8 +138,8 @@ impl Serve for v1::CheckPolicyRequest {
             return Ok(v1::CheckPolicyResponse::default());
         }
         let wanted = wire::CheckRooms { book: policy.encode().into(), after: cursor.after_bytes() };
-        let Outcome::SplitRooms(page) = cx.call_node(Target::Ordinal(cursor.shard), Call::CheckRooms(wanted)).await?
-        else {
+        let checked = cx.call_node(Target::Ordinal(cursor.shard), Call::CheckRooms(wanted)).await;
+        let Outcome::SplitRooms(page) = checked.map_err(explain_old_node(policy.min_level()))? else {
             return Err(unexpected_response());
         };
         let draft = if self.page_token.is_empty() {

@@ -150,7 +150,7 @@ fn site_of<'a>(cx: &'a Cx<'_>, home: &'a str) -> &'a str {
 
 /// Claims the request id in the caller's own scope, which binds it to this request on every router. Returns the slot
 /// that the request's first attempt chose, if any. The node checks `slot` against the confined shards of `site`.
-async fn claim(
+pub(super) async fn claim(
     cx: &Cx<'_>,
     request: RequestId,
     method: u32,

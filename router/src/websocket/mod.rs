@@ -66,11 +66,13 @@ pub(crate) async fn connect(
 }
 
 impl Accepted {
-    /// Starts the session on the raw connection. `early` holds the bytes already read after the HTTP request.
+    /// Starts the session on the raw connection. `address` is the client's, and `early` holds the bytes already read
+    /// after the HTTP request.
     ///
     /// The session gets its own task, so that the larger HTTP task is freed with all its buffers.
-    pub(crate) fn begin(self, edge: Arc<Edge>, io: PeerIo, early: &[u8]) {
-        let (Self(codec), (socket, peer)) = (self, io.into_parts());
+    pub(crate) fn begin(self, edge: Arc<Edge>, io: PeerIo, address: &str, early: &[u8]) {
+        let (Self(codec), (socket, mut peer)) = (self, io.into_parts());
+        address.clone_into(&mut peer.address);
         let transport = match codec {
             Codec::Json => "websocket_json",
             Codec::Proto => "websocket_proto",

@@ -17,6 +17,7 @@ pub use sign_in::{Hidden, SignInConfig, SignInError, issuer_display_name};
 
 use crate::limits::{Capacity, FILE_BYTES, RINGS_BYTES, Rates};
 use crate::pace::MessageRates;
+use crate::proxies::TrustedProxies;
 
 #[derive(Debug, Clone, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
@@ -58,6 +59,9 @@ pub struct RouterConfig {
     /// Allows plaintext outside loopback, for when a proxy in front of this router terminates TLS.
     #[serde(default)]
     pub allow_plaintext: bool,
+    /// The addresses or networks of the reverse proxies whose `X-Forwarded-For` header is trusted.
+    #[serde(default)]
+    pub trusted_proxies: Vec<String>,
     /// The file path or URL of the JSON Web Key Set. A non-loopback URL must be https unless `allow_plaintext` is set.
     pub jwks: String,
     /// A PEM file with the CAs that must have signed the JWKS server's certificate. Defaults to the system's CAs.
@@ -135,6 +139,8 @@ pub enum ConfigError {
          connect over TLS"
     )]
     WebSocketUrl(String),
+    #[error("invalid entry in trusted_proxies: {0}")]
+    TrustedProxy(String),
     #[error(transparent)]
     SignIn(#[from] SignInError),
     #[error(transparent)]
@@ -174,10 +180,16 @@ impl RouterConfig {
         for (key, address) in [("grpc_listen", &self.grpc_listen), ("ws_listen", &self.ws_listen)] {
             self.check_plaintext(key, address, "client_tls", self.client_tls.is_some())?;
         }
+        self.proxies()?;
         self.check_keys()?;
         self.sign_in.check(self)?;
         self.calls.check()?;
         self.nodes.iter().try_for_each(|node| self.check_plaintext("nodes", node, "tls", self.tls.is_some()))
+    }
+
+    /// Parses `trusted_proxies`.
+    pub fn proxies(&self) -> Result<TrustedProxies, ConfigError> {
+        TrustedProxies::parse(&self.trusted_proxies).map_err(ConfigError::TrustedProxy)
     }
 
     pub fn zone(&self) -> Zone {

@@ -1,5 +1,7 @@
 //! Reads a whole request body, within a deadline and a size limit.
 
+use std::time::Duration;
+
 use axum::body::Body;
 use futures_util::StreamExt;
 use hansard_proto::rpc::Status;
@@ -13,11 +15,17 @@ use crate::{reason, refuse};
 /// How much of an oversized body is read and discarded, so that the client gets the response instead of a broken
 /// connection.
 const MAX_DISCARDED_BYTES: usize = 1 << 20;
+/// If it is more, this multiple of the size limit is discarded.
+const DISCARDED_MULTIPLE: usize = 8;
 
 /// Reads a body. Refuses it if it exceeds `limit` bytes, or does not arrive within [`UNARY_BODY_TIMEOUT`].
 pub async fn read(body: Body, limit: usize) -> Result<Vec<u8>, Status> {
-    let read = timeout(UNARY_BODY_TIMEOUT, read_all(body, limit)).await;
-    read.unwrap_or_else(|_| Err(refuse::body_too_slow(UNARY_BODY_TIMEOUT)))
+    read_within(body, limit, UNARY_BODY_TIMEOUT).await
+}
+
+/// Like [`read`], with another time limit.
+pub async fn read_within(body: Body, limit: usize, within: Duration) -> Result<Vec<u8>, Status> {
+    timeout(within, read_all(body, limit)).await.unwrap_or_else(|_| Err(refuse::body_too_slow(within)))
 }
 
 async fn read_all(body: Body, limit: usize) -> Result<Vec<u8>, Status> {
@@ -29,13 +37,15 @@ async fn read_all(body: Body, limit: usize) -> Result<Vec<u8>, Status> {
         length += chunk.len();
         if length <= limit {
             buffer.extend_from_slice(&chunk);
-        } else if length > limit + MAX_DISCARDED_BYTES {
+        } else if length > limit + MAX_DISCARDED_BYTES.max(limit.saturating_mul(DISCARDED_MULTIPLE)) {
             break;
         }
     }
-    if length <= limit {
-        return Ok(buffer);
-    }
+    if length <= limit { Ok(buffer) } else { Err(too_large(limit)) }
+}
+
+/// Refuses a body of more than `limit` bytes.
+pub fn too_large(limit: usize) -> Status {
     let text = format!("the body is larger than {limit} bytes; nothing was done");
-    Err(status::with_metadata(Code::InvalidArgument, reason::FRAME_TOO_LARGE, text, [("limit", limit.to_string())]))
+    status::with_metadata(Code::InvalidArgument, reason::FRAME_TOO_LARGE, text, [("limit", limit.to_string())])
 }

@@ -125,6 +125,7 @@ async fn start_router(jwks: &tempfile::TempDir, node: &str, set: impl FnOnce(&mu
         tls: None,
         client_tls: None,
         allow_plaintext: false,
+        trusted_proxies: Vec::new(),
         jwks: jwks.path().join("jwks.json").display().to_string(),
         jwks_ca: None,
         issuer: "https://id".into(),

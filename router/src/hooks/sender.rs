@@ -1,0 +1,245 @@
+//! Posts messages for senders that cannot be relied on to retry: webhooks, and clients of the Slack API.
+
+use std::collections::HashMap;
+use std::time::Duration;
+
+use bytes::Bytes;
+use hansard_domain::limits::{MAX_MENTIONS, MAX_TEXT_BYTES};
+use hansard_domain::{Action, PersonId, Refusal, RequestId, RoomId};
+use hansard_proto::cluster::v1::FindOutcome;
+use hansard_proto::cluster::v1::node_call::Call;
+use hansard_proto::cluster::v1::node_reply::Outcome;
+use hansard_proto::convert::bytes;
+use hansard_proto::methods::Unary;
+use hansard_proto::rpc::Status;
+use hansard_proto::{status, v1};
+use hansard_router_base::directory::Target;
+use hansard_router_base::limits::HOOK_RETRY_PAUSE;
+use hansard_router_base::principal::Principal;
+use hansard_router_base::reason;
+use hansard_router_base::refuse::{self, unexpected_response};
+use hansard_slack::{Message, Names, Options};
+use prost::Message as _;
+use tokio::time::{Instant, sleep, timeout};
+
+use crate::edge::Edge;
+use crate::unary;
+
+/// How long a message waits for the names of the users that it mentions. Without them, it shows their ids.
+const NAMES_TIMEOUT: Duration = Duration::from_secs(1);
+
+/// An authenticated sender during one request.
+pub(crate) struct Sender<'a> {
+    pub(crate) edge: &'a Edge,
+    pub(crate) who: &'a Principal,
+    /// The time after which no call is retried.
+    pub(crate) deadline: Instant,
+}
+
+/// How a body is converted. See [`Options`].
+#[derive(Debug, Clone, Copy, Default)]
+pub(crate) struct Dialect<'a> {
+    pub(crate) github_event: Option<&'a str>,
+    pub(crate) plain_text: bool,
+    pub(crate) mentions: bool,
+}
+
+impl Sender<'_> {
+    /// Calls a public method as this sender, and retries it while its outcome is unknown.
+    pub(crate) async fn call<M: Unary>(&self, request: &M) -> Result<M::Response, Status> {
+        let response = self.call_encoded(M::PATH, request.encode_to_vec().into()).await?;
+        M::Response::decode(response).map_err(|_| unexpected_response().into_status())
+    }
+
+    async fn call_encoded(&self, method: &str, request: Bytes) -> Result<Bytes, Status> {
+        retry(self.deadline, || Box::pin(unary::call_bytes(self.edge, self.who, method, request.clone()))).await
+    }
+
+    /// Counts a refusal by this router towards the sender's entries in the audit log.
+    pub(crate) fn refuse(&self, refusal: Status) -> Status {
+        self.edge.refusals().add(self.who, &refusal);
+        refusal
+    }
+
+    /// Converts a body to a message, whose `mentioned` holds only valid user ids.
+    pub(crate) async fn render(&self, body: &[u8], dialect: Dialect<'_>) -> Result<Message, Status> {
+        let mut message = parse(body, dialect, None)?;
+        let mut ids: Vec<String> = message.mentioned.iter().filter_map(|id| canonical_id(id)).collect();
+        ids.sort_unstable();
+        ids.dedup();
+        ids.truncate(MAX_MENTIONS);
+        if !ids.is_empty() {
+            let request = v1::GetPeopleRequest { ids: ids.clone() };
+            if let Ok(Ok(found)) = timeout(NAMES_TIMEOUT, self.call(&request)).await {
+                let names = People(found.people.into_iter().map(|person| (person.id, person.name)).collect());
+                message = parse(body, dialect, Some(&names))?;
+            }
+        }
+        Ok(Message { mentioned: ids, ..message })
+    }
+
+    /// Returns `seq` if a message can reply to it, and otherwise 0. A wrong thread must not lose the message.
+    pub(crate) async fn thread(&self, room: RoomId, seq: Option<u64>) -> Result<u64, Status> {
+        let Some(root_seq) = seq else { return Ok(0) };
+        let read = v1::ListThreadRequest { room: room.to_string(), root_seq, page_size: 1, ..Default::default() };
+        match self.call(&read).await {
+            Err(why) if status::refusal_of(&why) == Some(Refusal::TargetUnknown) => Ok(0),
+            Err(why) if status::refusal_of(&why).is_none() => Err(why),
+            // The sender may be allowed to post although it cannot read.
+            _ => Ok(root_seq),
+        }
+    }
+
+    /// Posts an automatic message, and returns its seq. If the request id has been used, returns its first outcome.
+    pub(crate) async fn post(
+        &self,
+        request: RequestId,
+        room: RoomId,
+        thread_seq: u64,
+        message: Message,
+    ) -> Result<u64, Status> {
+        let send = v1::SendMessageRequest {
+            request_id: request.to_string(),
+            room: room.to_string(),
+            text: message.text,
+            thread_seq,
+            mentions: message.mentioned,
+            mention_all: message.mentions_everyone,
+            automatic: true,
+            ..Default::default()
+        };
+        match self.call(&send).await {
+            Ok(sent) => sent.commit.map(|commit| commit.seq).ok_or_else(|| unexpected_response().into_status()),
+            Err(why) if status::refusal_of(&why) == Some(Refusal::RequestReused) => {
+                self.first_outcome(request, room).await
+            }
+            Err(why) => Err(why),
+        }
+    }
+
+    /// Looks up the outcome of a delivery whose body has changed since. It may have been a refusal.
+    async fn first_outcome(&self, request: RequestId, room: RoomId) -> Result<u64, Status> {
+        let find = FindOutcome {
+            request_id: bytes(request),
+            action: Action::SendMessage { room }.encode().into(),
+            any_content: true,
+            ..FindOutcome::default()
+        };
+        let call = || self.edge.upstream.call(Some(self.who), Target::Room(room), Call::FindOutcome(find.clone()));
+        match retry(self.deadline, call).await? {
+            Outcome::Proposed(first) => Ok(first.seq),
+            _ => Err(status::unknown_outcome("the outcome of the first delivery with this id is unknown: try again")),
+        }
+    }
+}
+
+/// Repeats an idempotent call until it has an outcome, or until `deadline`.
+pub(super) async fn retry<T, F>(deadline: Instant, mut call: impl FnMut() -> F) -> Result<T, Status>
+where
+    F: Future<Output = Result<T, Status>>,
+{
+    let mut unknown = None;
+    loop {
+        let failure = match call().await {
+            Ok(value) => return Ok(value),
+            Err(failure) => failure,
+        };
+        if status::is_unknown_outcome(&failure) {
+            unknown = Some(failure.clone());
+        } else if !status::has_reason(&failure, reason::OVERLOADED) {
+            // Only a final refusal also settles the earlier attempts.
+            let is_final =
+                status::refusal_of(&failure).is_some_and(Refusal::is_final) && status::retry_after(&failure).is_none();
+            return Err(unknown.filter(|_| !is_final).unwrap_or(failure));
+        }
+        if Instant::now() + HOOK_RETRY_PAUSE >= deadline {
+            return Err(unknown.unwrap_or(failure));
+        }
+        sleep(HOOK_RETRY_PAUSE).await;
+    }
+}
+
+/// Formats a seq as a Slack timestamp, which identifies a message in its channel.
+pub(crate) fn ts_of(seq: u64) -> String {
+    format!("{seq}.000000")
+}
+
+/// Parses a timestamp from [`ts_of`], also after a sender has treated it as a number.
+pub(crate) fn seq_of(ts: &str) -> Option<u64> {
+    let (seq, fraction) = ts.split_once('.').unwrap_or((ts, ""));
+    seq.parse().ok().filter(|seq| *seq > 0 && fraction.bytes().all(|digit| digit == b'0'))
+}
+
+pub(super) fn no_text() -> Status {
+    refuse::frame(reason::TEXT_EMPTY, hansard_slack::Error::Empty.to_string())
+}
+
+fn parse(body: &[u8], dialect: Dialect<'_>, people: Option<&People>) -> Result<Message, Status> {
+    let Dialect { github_event, plain_text, mentions } = dialect;
+    let names = people.map(|people| people as &dyn Names);
+    let options = Options { max_bytes: MAX_TEXT_BYTES, github_event, plain_text, mentions, names };
+    hansard_slack::parse(body, &options).map_err(|error| match error {
+        hansard_slack::Error::Empty => no_text(),
+        hansard_slack::Error::Unreadable => refuse::frame(reason::INVALID_ARGUMENT, error.to_string()),
+    })
+}
+
+fn canonical_id(id: &str) -> Option<String> {
+    id.parse::<PersonId>().ok().map(|id| id.to_string())
+}
+
+/// Display names by user id.
+struct People(HashMap<String, String>);
+
+impl Names for People {
+    fn user(&self, id: &str) -> Option<String> {
+        self.0.get(&canonical_id(id)?).filter(|name| !name.is_empty()).cloned()
+    }
+
+    fn channel(&self, _: &str) -> Option<String> {
+        None
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::future::ready;
+
+    use hansard_router_base::limits::HOOK_TIMEOUT;
+
+    use super::*;
+
+    /// Retries a call that has these results in turn, and keeps the last one.
+    async fn outcome(results: &[Result<u64, Status>]) -> Result<u64, Status> {
+        let mut results = results.iter().chain(results.last().into_iter().cycle());
+        retry(Instant::now() + HOOK_TIMEOUT, || ready(results.next().unwrap().clone())).await
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn call_is_retried_until_its_outcome_is_known_or_time_is_up() {
+        let (unknown, busy) = (Err(status::unknown_outcome("the link broke")), Err(refuse::overloaded("calls", 1)));
+        assert_eq!(outcome(&[unknown.clone(), busy.clone(), Ok(7)]).await, Ok(7));
+        let started = Instant::now();
+        assert_eq!(outcome(&[unknown.clone(), busy]).await, unknown);
+        assert!((HOOK_TIMEOUT - HOOK_RETRY_PAUSE..HOOK_TIMEOUT).contains(&started.elapsed()));
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn only_a_final_refusal_settles_an_unknown_outcome() {
+        let unknown = Err(status::unknown_outcome("the link broke"));
+        let [archived, closed] = [Refusal::RoomArchived, Refusal::RoomClosed].map(|why| Err(status::from_refusal(why)));
+        assert_eq!(outcome(&[unknown.clone(), archived.clone()]).await, archived);
+        assert_eq!(outcome(&[unknown.clone(), closed.clone()]).await, unknown);
+        assert_eq!(outcome(&[closed.clone(), Ok(7)]).await, closed);
+    }
+
+    #[test]
+    fn only_timestamps_made_from_seqs_are_parsed() {
+        for ts in [&ts_of(42), "42.0", "42"] {
+            assert_eq!(seq_of(ts), Some(42), "{ts}");
+        }
+        for ts in ["1503435956.000247", "0.000000", "-1.000000", "", "x"] {
+            assert_eq!(seq_of(ts), None, "{ts}");
+        }
+    }
+}

@@ -1,0 +1,259 @@
+//! `/api/METHOD`: the part of Slack's Web API that monitoring tools use instead of a webhook. It takes an ordinary
+//! token, and never a cookie.
+
+use std::sync::Arc;
+
+use ::http::header::{AUTHORIZATION, HOST};
+use ::http::request::Parts;
+use ::http::{HeaderMap, HeaderValue, Request};
+use axum::Extension;
+use axum::body::Body;
+use axum::extract::State;
+use axum::response::Response;
+use hansard_domain::limits::MAX_PAGE;
+use hansard_domain::{Refusal, RequestId, RoomId};
+use hansard_proto::rpc::Status;
+use hansard_proto::{fields, status, v1};
+use hansard_router_base::http_util::{bearer, body, response};
+use hansard_router_base::limits::{HOOK_TIMEOUT, SMALL_BODY_BYTES};
+use hansard_router_base::{reason, refuse};
+use hansard_runtime::net::PeerInfo;
+use hansard_slack::Message;
+use hyper::body::Body as _;
+use serde_json::{Value, json};
+use tokio::time::{Instant, timeout_at};
+use tonic::Code;
+use tracing::Instrument;
+
+use super::hooks::{delivery_id, read_body};
+use super::slack_errors;
+use crate::admission;
+use crate::edge::Edge;
+use crate::hooks::sender::{Dialect, Sender, seq_of, ts_of};
+
+pub(super) const PATH: &str = "/api/{method}";
+/// The maximum number of pages of the caller's rooms that are searched for a name.
+const MAX_SEARCHED_PAGES: usize = 10;
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+enum Method {
+    PostMessage,
+    Update,
+    GetPermalink,
+    AuthTest,
+}
+
+const METHODS: [(&str, Method); 4] = [
+    ("chat.postMessage", Method::PostMessage),
+    ("chat.update", Method::Update),
+    ("chat.getPermalink", Method::GetPermalink),
+    ("auth.test", Method::AuthTest),
+];
+
+pub(super) async fn handle(
+    State(edge): State<Arc<Edge>>,
+    Extension(peer): Extension<PeerInfo>,
+    request: Request<Body>,
+) -> Response {
+    let (head, body) = request.into_parts();
+    let found = METHODS.into_iter().find(|(name, _)| head.uri.path().strip_prefix("/api/") == Some(*name));
+    let span = tracing::info_span!("slack_api", method = found.map_or("unknown", |(name, _)| name));
+    admission::link_trace(&span, &head.headers);
+    let (method, deadline) = (found.map(|(_, method)| method), Instant::now() + HOOK_TIMEOUT);
+    let result =
+        timeout_at(deadline, Box::pin(call(&edge, &peer, method, &head, body, deadline))).instrument(span).await;
+    let (outcome, response) = match result.unwrap_or_else(|_| Err(refuse::timed_out())) {
+        Ok(value) => ("ok", response::json(::http::StatusCode::OK, value.to_string())),
+        Err(why) => refused(method, &why),
+    };
+    edge.metrics.hook_request("slack_api", outcome);
+    response
+}
+
+fn refused(method: Option<Method>, why: &Status) -> (&'static str, Response) {
+    let (code, mut word) = slack_errors::of_api(why);
+    if method == Some(Method::Update) && status::refusal_of(why) == Some(Refusal::NotAllowed) {
+        word = "cant_update_message";
+    }
+    let value = json!({ "ok": false, "error": word, "response_metadata": { "messages": [why.message] } });
+    let mut response = response::json(code, value.to_string());
+    slack_errors::add_retry_after(response.headers_mut(), code, why);
+    (word, response)
+}
+
+async fn call(
+    edge: &Edge,
+    peer: &PeerInfo,
+    method: Option<Method>,
+    head: &Parts,
+    body: Body,
+    deadline: Instant,
+) -> Result<Value, Status> {
+    let method = method.ok_or_else(|| {
+        let text = format!("the supported methods are {}", METHODS.map(|(name, _)| name).join(", "));
+        status::new(Code::Unimplemented, reason::METHOD_UNKNOWN, text)
+    })?;
+    let (who, _slots, _body_slots, mut body) = if bearer(&head.headers).is_some() {
+        let (who, slots) = edge.admission.admit(&head.headers, Some(peer), false).await?;
+        let body_slots = edge.hook_limits.body_slots(&who, body.size_hint().exact()).await?;
+        let body = read_body(&head.headers, body).await.inspect_err(|why| edge.refusals().add(&who, why))?;
+        (who, slots, body_slots, body)
+    } else {
+        let _slot = edge.hook_limits.anonymous_body_slot(peer.host()).await?;
+        let body = body::read(body, SMALL_BODY_BYTES).await.map_err(suggest_header)?;
+        let (who, slots) = edge.admission.admit(&token_as_header(&body), Some(peer), false).await?;
+        (who, slots, None, body)
+    };
+    // The query string can hold the arguments, but not the token: proxies log it.
+    if body.is_empty() {
+        body = head.uri.query().unwrap_or_default().into();
+    }
+    let sender = Sender { edge, who: &who, deadline };
+    match method {
+        Method::PostMessage => post_message(&sender, &head.headers, &body).await,
+        Method::Update => update(&sender, &body).await,
+        Method::GetPermalink => permalink(&sender, &origin(edge, &head.headers, peer), &body).await,
+        Method::AuthTest => auth_test(&sender, &origin(edge, &head.headers, peer)).await,
+    }
+}
+
+/// Turns the `token` argument, if there is one, into an `Authorization` header.
+fn token_as_header(body: &[u8]) -> HeaderMap {
+    let token = hansard_slack::arguments(body).get("token").filter(|token| !token.is_empty());
+    let value = token.and_then(|token| HeaderValue::try_from(format!("Bearer {token}")).ok());
+    value.map(|value| (AUTHORIZATION, value)).into_iter().collect()
+}
+
+fn suggest_header(mut why: Status) -> Status {
+    if status::has_reason(&why, reason::FRAME_TOO_LARGE) {
+        why.message.push_str(": for a larger body, send the token as `authorization: Bearer TOKEN`");
+    }
+    why
+}
+
+async fn post_message(sender: &Sender<'_>, headers: &HeaderMap, body: &[u8]) -> Result<Value, Status> {
+    let (room, message) = read_message(sender, body).await?;
+    let request = match delivery_id(headers) {
+        Some(id) => RequestId::from_parts(&[b"slack api", sender.who.person.as_bytes(), id]),
+        None => RequestId::from_bytes(sender.edge.entropy().id()),
+    };
+    let thread = sender.thread(room, message.thread_ts.as_deref().and_then(seq_of)).await?;
+    let mut posted = json!({ "type": "message", "user": sender.who.person.to_string(), "text": message.text });
+    let ts = ts_of(sender.post(request, room, thread, message).await?);
+    posted["ts"] = json!(ts);
+    if thread > 0 {
+        posted["thread_ts"] = json!(ts_of(thread));
+    }
+    Ok(json!({ "ok": true, "channel": room.to_string(), "ts": ts, "message": posted }))
+}
+
+async fn update(sender: &Sender<'_>, body: &[u8]) -> Result<Value, Status> {
+    let (room, message) = read_message(sender, body).await?;
+    let target_seq = message_seq(sender, "ts", message.ts.as_deref())?;
+    let edit = v1::EditMessageRequest {
+        request_id: RequestId::from_bytes(sender.edge.entropy().id()).to_string(),
+        room: room.to_string(),
+        target_seq,
+        text: message.text,
+        mentions: message.mentioned,
+        mention_all: message.mentions_everyone,
+        ..Default::default()
+    };
+    sender.call(&edit).await?;
+    let updated = json!({ "type": "message", "user": sender.who.person.to_string(), "text": edit.text });
+    Ok(json!({ "ok": true, "channel": edit.room, "ts": ts_of(target_seq), "text": edit.text, "message": updated }))
+}
+
+async fn permalink(sender: &Sender<'_>, origin: &str, body: &[u8]) -> Result<Value, Status> {
+    let [channel, ts] = {
+        let arguments = hansard_slack::arguments(body);
+        ["channel", "message_ts"].map(|name| arguments.get(name))
+    };
+    let room = find_room(sender, channel.as_deref()).await?.to_string();
+    let root_seq = message_seq(sender, "message_ts", ts.as_deref())?;
+    sender.call(&v1::ListThreadRequest { room: room.clone(), root_seq, page_size: 1, ..Default::default() }).await?;
+    Ok(json!({ "ok": true, "permalink": format!("{origin}/rooms/{room}/{root_seq}"), "channel": room }))
+}
+
+async fn auth_test(sender: &Sender<'_>, origin: &str) -> Result<Value, Status> {
+    let person = sender.call(&v1::GetPeopleRequest::default()).await?.people.pop().unwrap_or_default();
+    let (cluster, _) = sender.edge.directory().cluster()?;
+    let mut identity = json!({
+        "ok": true,
+        "url": format!("{origin}/"),
+        "team": "Hansard",
+        "team_id": cluster.to_string(),
+        "user": person.name,
+        "user_id": person.id,
+    });
+    if person.bot {
+        identity["bot_id"] = json!(person.id);
+    }
+    Ok(identity)
+}
+
+async fn read_message(sender: &Sender<'_>, body: &[u8]) -> Result<(RoomId, Message), Status> {
+    let dialect = Dialect { mentions: true, ..Dialect::default() };
+    let message = sender.render(body, dialect).await.map_err(|refusal| sender.refuse(refusal))?;
+    // The raw arguments of a call can include its token.
+    if message.raw {
+        let text = "the message has no content: send `text`, `attachments` or `blocks`";
+        return Err(sender.refuse(refuse::frame(reason::TEXT_EMPTY, text)));
+    }
+    Ok((find_room(sender, message.channel.as_deref()).await?, message))
+}
+
+fn message_seq(sender: &Sender<'_>, name: &str, ts: Option<&str>) -> Result<u64, Status> {
+    ts.and_then(seq_of).ok_or_else(|| {
+        let text = format!("`{name}` must be the `ts` that chat.postMessage returned");
+        sender.refuse(status::new(Code::NotFound, Refusal::TargetUnknown.reason(), text))
+    })
+}
+
+/// Resolves a room's id, or the name of one of the caller's rooms. Names are not unique, and anyone can invite a bot to
+/// a namesake, so an ambiguous name is refused.
+async fn find_room(sender: &Sender<'_>, channel: Option<&str>) -> Result<RoomId, Status> {
+    let not_found = |text: &str| sender.refuse(status::new(Code::NotFound, Refusal::RoomUnknown.reason(), text));
+    let channel = channel.unwrap_or_default().trim();
+    if let Ok(room) = channel.parse() {
+        return Ok(room);
+    }
+    let name = bare_name(channel);
+    if name.is_empty() {
+        return Err(not_found("`channel` is missing: send the id or the name of a room"));
+    }
+    let (mut found, mut incomplete, mut page_token) = (Vec::new(), false, String::new());
+    for _ in 0..MAX_SEARCHED_PAGES {
+        let list = v1::ListRoomsRequest { page_size: MAX_PAGE as i32, page_token, ..Default::default() };
+        let page = sender.call(&list).await?;
+        found.extend(page.rooms.into_iter().filter(|room| bare_name(&room.name) == name).map(|room| room.id));
+        (incomplete, page_token) = (incomplete || page.incomplete, page.next_page_token);
+        if page_token.is_empty() {
+            break;
+        }
+    }
+    match found.as_slice() {
+        _ if !page_token.is_empty() => Err(not_found("the caller has too many rooms to search: use the room's id")),
+        [] | [_] if incomplete => {
+            Err(refuse::unavailable(reason::NO_LEADER, "some rooms are unreachable: try again, or use the room's id"))
+        }
+        [room] => Ok(fields::room(room)?),
+        [] => Err(not_found("the caller is not a member of a room with this name: invite it to the room first")),
+        _ => Err(not_found("the caller is a member of several rooms with this name: use the room's id")),
+    }
+}
+
+fn bare_name(channel: &str) -> String {
+    channel.strip_prefix('#').unwrap_or(channel).to_lowercase()
+}
+
+/// Returns the address of the web client: the configured one, or else the one that the caller used.
+fn origin(edge: &Edge, headers: &HeaderMap, peer: &PeerInfo) -> String {
+    match &edge.identity.public_url {
+        Some(url) => url.trim_end_matches('/').to_owned(),
+        None => {
+            let host = headers.get(HOST).and_then(|host| host.to_str().ok()).unwrap_or_default();
+            format!("http{}://{host}", if peer.encrypted { "s" } else { "" })
+        }
+    }
+}
