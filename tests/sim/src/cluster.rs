@@ -12,7 +12,7 @@ use turmoil::Sim;
 use crate::{
     clock::HostClock,
     findings::Findings,
-    layout::{ROUTER_METRICS_PORT, node_address, node_name, router_name, router_url, site},
+    layout::{ROUTER_HTTP_PORT, ROUTER_METRICS_PORT, node_address, node_name, router_name, router_url, site},
     machine::Machine,
     net::TurmoilTransport,
     seed::Plan,
@@ -48,7 +48,7 @@ async fn run_router(
 ) -> turmoil::Result {
     let config: RouterConfig = serde_json::from_value(serde_json::json!({
         "name": router_name(index), "site": site(index),
-        "grpc_listen": "0.0.0.0:7000", "ws_listen": "0.0.0.0:7001",
+        "grpc_listen": "0.0.0.0:7000", "ws_listen": format!("0.0.0.0:{ROUTER_HTTP_PORT}"),
         "metrics_listen": format!("0.0.0.0:{ROUTER_METRICS_PORT}"),
         "advertise_grpc": router_url(index), "nodes": (0..initial_nodes).map(node_address).collect::<Vec<_>>(),
         "allow_plaintext": true, "jwks": jwks, "issuer": tokens::ISSUER,

@@ -146,6 +146,7 @@ pub(crate) struct Inner {
     pub(crate) leapt_us: i64,
     pub(crate) features: crate::features::Features,
     pub(crate) erasures: crate::features::erasure::Erasures,
+    pub(crate) hooks: crate::hooks::Notes,
 }
 
 pub(crate) fn now() -> Duration {

@@ -30,6 +30,7 @@ const CHUNK_BYTES: usize = 2 << 10;
 const KEEP_MOVED: Duration = Duration::from_secs(9);
 /// The port for cluster traffic. It can be global, because each simulation has its own process.
 static PORT: AtomicU16 = AtomicU16::new(7400);
+pub(crate) const ROUTER_HTTP_PORT: u16 = 7001;
 pub(crate) const ROUTER_METRICS_PORT: u16 = 7002;
 pub(crate) const OPERATOR: &str = "operator";
 

@@ -3,7 +3,7 @@
 //!
 //! `hansard-sim --seeds 50` runs many seeds, each in its own process. `hansard-sim --seed 7` replays one seed and
 //! prints its trace. Seeds from 1,000,000,000 on run the [`offices`] simulation, and those from 2,000,000,000 on the
-//! [`growth`] simulation.
+//! [`growth`] simulation. Seeds from 4,000,000,000 on run all three in turn, with [`hooks`].
 
 mod bootstraps;
 #[cfg(feature = "seeded-bugs")]
@@ -17,6 +17,7 @@ mod features;
 mod findings;
 mod growth;
 mod history;
+mod hooks;
 mod invariants;
 mod layout;
 mod leaders;
@@ -123,7 +124,7 @@ fn replay(seed: u64, args: Args) -> Result<bool> {
     findings::watch_panics();
     let simulation = thread::Builder::new().stack_size(STACK).spawn(move || {
         trace::begin(!args.quiet, args.packets || file.is_some(), file);
-        match seed {
+        match hooks::scenario_seed(seed) {
             growth::FIRST_SEED.. => growth::run(seed),
             offices::FIRST_SEED.. => offices::run(seed),
             _ => run::run(seed, args.lying),

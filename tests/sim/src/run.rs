@@ -17,6 +17,7 @@ use crate::{
     features,
     findings::Findings,
     history::History,
+    hooks::{self, Workers},
     invariants,
     layout::{CLIENTS, OPERATOR, client_name},
     leaders,
@@ -76,6 +77,8 @@ pub(crate) struct Run<'a> {
     pub(crate) observer: Option<Observer>,
     orders: Orders,
     recovery: Option<Recovery>,
+    /// The webhook workers, if the seed has webhooks.
+    workers: Option<Workers>,
     steps: u64,
 }
 
@@ -127,7 +130,8 @@ impl Run<'_> {
         let machines = cluster::build(&mut sim, plan, &jwks, &findings);
         let mut supervisor = Supervisor::new(plan, machines, Rc::clone(&orders), findings.clone());
         (plan.size.initial_nodes..plan.size.nodes).for_each(|node| supervisor.start_at(node, Duration::MAX));
-        Ok(Self { sim, supervisor, orders, history, findings, observer: None, recovery: None, steps: 0 })
+        let workers = hooks::is_enabled(plan.seed).then(|| hooks::add_hosts(&mut sim, plan, &history));
+        Ok(Self { sim, supervisor, orders, history, findings, observer: None, recovery: None, workers, steps: 0 })
     }
 
     /// Finishes the run. `played` is whether it reached its end, and `judged` has the invariants' violations.
@@ -150,7 +154,9 @@ impl Run<'_> {
         });
         let elapsed = self.sim.elapsed();
         let (hash, lines) = trace::end();
-        let recovered = self.recovery.map_or_else(String::new, |recovery| recovery.to_string());
+        let of_hooks = self.workers.map(|_| self.history.with(|inner| inner.hooks.to_string()));
+        let recovered = self.recovery.map(|recovery| recovery.to_string());
+        let recovered = Vec::from_iter(recovered.into_iter().chain(of_hooks)).join(" ");
         Report { hash, lines, acked, faults, recovered, elapsed, violations }
     }
 
@@ -164,11 +170,20 @@ impl Run<'_> {
     /// Waits until the users are in their rooms, and schedules the start of the remaining machines.
     pub(crate) fn enter(&mut self, plan: &Plan) -> Result<()> {
         self.until("everybody is in the rooms", START, |run| Ok(run.history.with(|inner| inner.entered == CLIENTS)))?;
+        self.start_hooks()?;
         let start = self.sim.elapsed();
         for (number, after) in plan.switched_on.iter().enumerate() {
             self.supervisor.start_at(plan.size.initial_nodes + number, start + *after);
         }
         Ok(())
+    }
+
+    /// Waits until the webhooks exist, if the seed has any.
+    pub(crate) fn start_hooks(&mut self) -> Result<()> {
+        self.history.with(|inner| inner.hooks.may_start = true);
+        self.until("the webhooks exist", START, |run| {
+            Ok(run.workers.is_none() || run.history.with(|inner| inner.hooks.is_ready()))
+        })
     }
 
     /// Runs the fault phase, and then repairs all faults. `kinds` receives the number of faults of each kind.
@@ -210,8 +225,12 @@ impl Run<'_> {
         self.until("the cluster is healthy", LIVENESS, |run| Ok(run.orders.borrow().is_done))
     }
 
-    /// Waits until replicas are equal and followers have reached the end. No operation may be in progress.
+    /// Waits until webhooks are delivered, replicas are equal and followers have reached the end. No other operation
+    /// may be in progress.
     pub(crate) fn settle(&mut self) -> Result<()> {
+        self.until("all webhooks are delivered", hooks::DELIVERY, |run| {
+            Ok(run.workers.is_none() || run.history.with(|inner| inner.hooks.has_stopped))
+        })?;
         let quiet = self.sim.elapsed() + QUIET;
         while self.sim.elapsed() < quiet {
             self.step()?;
@@ -239,6 +258,9 @@ impl Run<'_> {
         os::set_elapsed(now);
         trace::set_now(now);
         self.supervisor.step(&mut self.sim, now);
+        if let Some(workers) = &mut self.workers {
+            workers.step(&mut self.sim, now);
+        }
         self.steps += 1;
         if let Some(recovery) = self.recovery.as_mut().filter(|_| self.steps.is_multiple_of(POLL_STEPS)) {
             self.history.with(|inner| recovery.poll(now, inner, &self.supervisor));
@@ -285,7 +307,8 @@ impl Run<'_> {
         self.history.with(|inner| {
             let erasure = features::erasure::check(&inner.erasures, &stores, &mut evidence)?;
             let features = features::check(&inner.features, &mut evidence);
-            Ok([erasure, features, invariants::check_some(inner, &evidence, is_chosen)].concat())
+            let hooks = hooks::check(&inner.hooks, &stores, &mut evidence)?;
+            Ok([erasure, features, hooks, invariants::check_some(inner, &evidence, is_chosen)].concat())
         })
     }
 }

@@ -8,7 +8,10 @@ use std::{
 use hansard_storage::WriterMode;
 use rand::{Rng, SeedableRng, rngs::StdRng};
 
-use crate::layout::{INITIAL_NODES, NODES, ROUTERS, Size, USUAL};
+use crate::{
+    hooks,
+    layout::{INITIAL_NODES, NODES, ROUTERS, Size, USUAL},
+};
 
 pub(crate) struct Plan {
     pub(crate) seed: u64,
@@ -54,7 +57,8 @@ impl Plan {
             snapshot_entries: rng.random_range(10..60),
             quiet: rng.random_ratio(1, 3),
             switched_on: (INITIAL_NODES..NODES).map(|_| Duration::from_millis(rng.random_range(0..15_000))).collect(),
-            upgraded: rng.random_ratio(1, 3),
+            // Webhooks need the newest feature level.
+            upgraded: rng.random_ratio(1, 3) && !hooks::is_enabled(seed),
             lying: false,
             leap: rng
                 .random_ratio(1, 4)

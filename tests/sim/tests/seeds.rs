@@ -62,6 +62,18 @@ fn isolated_office_does_not_deny_a_new_user() {
     pass(2_000_004_030, 3);
 }
 
+/// In the first seed, the power fails while a node joins and shards are forming.
+#[test]
+fn more_growth_seeds_open_shards_after_a_power_cut() {
+    pass(2_000_004_318, 3);
+}
+
+/// Webhooks run in the main, the office and the growth simulation.
+#[test]
+fn more_webhook_seeds_pass_and_replay_to_the_same_trace() {
+    pass(4_000_000_000, 3);
+}
+
 #[test]
 fn different_seeds_produce_different_traces() {
     let hash = |seed: &str| {

@@ -80,7 +80,7 @@ async fn converse(users: &Users, mut rng: StdRng) -> turmoil::Result {
 }
 
 /// Repeats a request with one id until its outcome is known.
-async fn call_with_retry<T>(
+pub(crate) async fn call_with_retry<T>(
     client: &Client,
     call: impl AsyncFn(Client) -> Result<T, ClientError>,
 ) -> (RequestId, Result<T, ClientError>) {

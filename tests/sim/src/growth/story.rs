@@ -7,6 +7,7 @@ use rand::Rng;
 
 use super::FIRST_SEED;
 use crate::{
+    hooks,
     layout::{INITIAL_NODES, SHARDS, SITES, Size, site},
     seed::Plan,
 };
@@ -53,8 +54,9 @@ pub(super) struct Story {
 impl Story {
     pub(super) fn new(seed: u64) -> Result<Self> {
         let size = |nodes, initial_nodes| Size { nodes, initial_nodes, routers: SITES.len(), shards: SHARDS };
-        let (scenario, size, has_offices) = match (seed - FIRST_SEED) % 4 {
-            _ if seed >= FIRST_LARGE_SEED => (Scenario::SiteOutage, large_size()?, false),
+        let scenario_seed = hooks::scenario_seed(seed);
+        let (scenario, size, has_offices) = match (scenario_seed - FIRST_SEED) % 4 {
+            _ if scenario_seed >= FIRST_LARGE_SEED => (Scenario::SiteOutage, large_size()?, false),
             0 => (Scenario::RandomFaults, size(7, INITIAL_NODES), true),
             // Three nodes inside the confinement survive.
             1 => (Scenario::Failover, size(8, 8), true),

@@ -19,7 +19,7 @@ use super::{
 };
 use crate::{
     evidence::{self, Evidence},
-    features,
+    features, hooks,
     layout::{SITES, router_name},
     run::{LIVENESS, Run, START},
     trace::note,
@@ -73,13 +73,15 @@ impl<'a> Play<'a> {
     /// Runs until the shards are in their home offices and the users are writing.
     fn prepare(&mut self) -> Result<()> {
         let (story, diary) = (self.story, self.diary.clone());
+        let mut shard = None;
         self.run.until("the shards are at home", START, |run| {
-            let view = evidence::view(&run.supervisor.stores());
-            let shard = view.and_then(|view| settled_home(&view, story));
-            diary.with(|notes| notes.shard = shard);
+            shard = evidence::view(&run.supervisor.stores()).and_then(|view| settled_home(&view, story));
             Ok(shard.is_some())
         })?;
         note("the shards are at home");
+        // The users wait meanwhile, because the expiry of their first messages is timed against the partition.
+        self.run.start_hooks()?;
+        diary.with(|notes| notes.shard = shard);
         self.run.until("everybody is ready", START, |_| Ok(diary.with(|notes| notes.ready == PEOPLE.len() + 2)))?;
         self.run.until("the group conversation exists", START, |run| {
             Ok(run.history.with(|inner| inner.features.room.is_some()))
@@ -228,13 +230,14 @@ impl<'a> Play<'a> {
 
     pub(super) fn verdict(&self) -> Result<Vec<String>> {
         let in_office = self.in_office.as_ref().context("the run stopped before the partition ended")?;
-        let mut evidence = self.run.evidence()?;
+        let (mut evidence, stores) = (self.run.evidence()?, self.run.supervisor.stores());
         self.diary.with(|notes| {
             let partition = notes.partition_start.unwrap_or_default()..notes.partition_end.unwrap_or_default();
             self.run.history.with(|history| {
                 let case = Case { story: self.story, partition, notes, history, in_office, evidence: &evidence };
                 let (mut violations, (usual, moved)) = (invariants::check(&case), case.usual_history());
                 violations.extend(features::check(&history.features, &mut evidence));
+                violations.extend(hooks::check(&history.hooks, &stores, &mut evidence)?);
                 violations.extend(invariants::check_usual(notes, &usual, &moved, &mut evidence));
                 Ok(violations)
             })

@@ -7,6 +7,7 @@ use rand::Rng;
 
 use super::FIRST_SEED;
 use crate::{
+    hooks,
     layout::{SITES, Size},
     seed::Plan,
 };
@@ -109,7 +110,7 @@ pub(super) struct Story {
 
 impl Story {
     pub(super) fn new(seed: u64) -> Self {
-        let (number, mut rng) = (seed - FIRST_SEED, Plan::new(seed).rng("story", 0));
+        let (number, mut rng) = (hooks::scenario_seed(seed) - FIRST_SEED, Plan::new(seed).rng("story", 0));
         let (ending, millis) = match number % 4 {
             0 => (Ending::Rejoin, 14_000..18_000),
             1 => (Ending::Rejoin, 26_000..30_000),
@@ -128,7 +129,9 @@ impl Story {
             _ => LinkFault::Nothing,
         };
         let survivors = [Survivors::DevicesAndDisks, Survivors::Devices, Survivors::Disks][(number / 5 % 3) as usize];
-        let (is_inside, is_strict) = (number % 3 == 1, number % 11 == 7);
+        // The invariants of webhooks allow no acknowledged change to be lost.
+        let needs_strict = hooks::is_enabled(seed) && ending != Ending::Rejoin;
+        let (is_inside, is_strict) = (number % 3 == 1, number % 11 == 7 || needs_strict);
         Self { seed, is_inside, delivers_late: rng.random(), length, ending, trouble, link_fault, survivors, is_strict }
     }
 
