@@ -9,14 +9,13 @@ use bytes::Bytes;
 use chrono::DateTime;
 use http::{HeaderMap, HeaderValue, Request, StatusCode, header};
 use http_body_util::{BodyExt, Full, Limited};
-use tokio::time::{Instant, timeout};
+use hyper::body::Incoming;
+use tokio::time::{Instant, timeout_at};
 
 use crate::address::Access;
 use crate::connect::{Connection, Connector, Origin};
 use crate::error::{ConfigError, Error};
 
-/// A connection that has been idle for longer is not reused, because a firewall may have silently dropped it.
-const MAX_IDLE_TIME: Duration = Duration::from_secs(30);
 /// The maximum number of idle connections, over all hosts.
 const MAX_IDLE: usize = 128;
 
@@ -25,6 +24,8 @@ pub struct Limits {
     /// The time for the whole request, from resolving the host name to the end of the response.
     pub timeout: Duration,
     pub max_body_bytes: usize,
+    /// How long the connection may be reused after this request. A server or a firewall drops an idle connection.
+    pub max_idle_time: Duration,
 }
 
 #[derive(Debug)]
@@ -49,7 +50,7 @@ impl Response {
 
 pub struct Client {
     connector: Connector,
-    /// The idle connections, newest first, each with the end of its last request.
+    /// The idle connections, newest first, each with the time until which it may be reused.
     idle: Mutex<VecDeque<(Instant, Connection)>>,
 }
 
@@ -66,26 +67,43 @@ impl Client {
     /// Sends a request with an absolute URL. A redirect is returned like any other response. Dropping the future closes
     /// the connection.
     pub async fn send(&self, request: Request<Bytes>, access: &Access, limits: Limits) -> Result<Response, Error> {
-        let exchange = Box::pin(self.exchange(request, access, limits.max_body_bytes));
-        timeout(limits.timeout, exchange).await.map_err(|_| Error::Timeout)?
-    }
-
-    async fn exchange(&self, request: Request<Bytes>, access: &Access, max_bytes: usize) -> Result<Response, Error> {
-        let origin = Origin::of(request.uri()).ok_or(Error::Url)?;
-        let request = in_origin_form(request).ok_or(Error::Url)?;
-        let mut connection = match self.take_idle(&origin, access) {
-            Some(connection) => connection,
-            None => self.connector.connect(origin, access).await?,
-        };
-        connection.sender.ready().await?;
-        let (head, body) = connection.sender.send_request(request).await?.into_parts();
-        let body = Limited::new(body, max_bytes).collect().await.ok().map(|body| body.to_bytes());
+        let deadline = Instant::now() + limits.timeout;
+        let started = timeout_at(deadline, Box::pin(self.start(request, access))).await;
+        let (connection, response) = started.map_err(|_| Error::Timeout)??;
+        let (head, body) = response.into_parts();
+        let body = timeout_at(deadline, Limited::new(body, limits.max_body_bytes).collect()).await;
+        let body = body.map_err(|_| Error::BodyTimeout(head.status))?.ok().map(|body| body.to_bytes());
         if body.is_some() {
             let mut idle = self.idle();
-            idle.push_front((Instant::now(), connection));
+            idle.push_front((Instant::now() + limits.max_idle_time, connection));
             idle.truncate(MAX_IDLE);
         }
         Ok(Response { status: head.status, headers: head.headers, body })
+    }
+
+    /// Sends a request, and waits for the head of its response.
+    async fn start(
+        &self,
+        request: Request<Bytes>,
+        access: &Access,
+    ) -> Result<(Connection, http::Response<Incoming>), Error> {
+        let origin = Origin::of(request.uri()).ok_or(Error::Url)?;
+        let request = in_origin_form(request).ok_or(Error::Url)?;
+        let mut connection = self.ready_connection(origin, access).await?;
+        let response = connection.sender.send_request(request).await?;
+        Ok((connection, response))
+    }
+
+    async fn ready_connection(&self, origin: Origin, access: &Access) -> Result<Connection, Error> {
+        while let Some(mut connection) = self.take_idle(&origin, access) {
+            // A connection whose last response had `Connection: close` may not be marked as closed yet.
+            if connection.sender.ready().await.is_ok() {
+                return Ok(connection);
+            }
+        }
+        let mut connection = self.connector.connect(origin, access).await?;
+        connection.sender.ready().await?;
+        Ok(connection)
     }
 
     fn idle(&self) -> MutexGuard<'_, VecDeque<(Instant, Connection)>> {
@@ -94,7 +112,7 @@ impl Client {
 
     fn take_idle(&self, origin: &Origin, access: &Access) -> Option<Connection> {
         let mut idle = self.idle();
-        idle.retain(|(since, it)| since.elapsed() < MAX_IDLE_TIME && !it.sender.is_closed());
+        idle.retain(|(until, it)| Instant::now() < *until && !it.sender.is_closed());
         let at = idle.iter().position(|(_, it)| it.origin == *origin && self.connector.may_reuse(it, access))?;
         idle.remove(at).map(|(_, connection)| connection)
     }

@@ -30,6 +30,9 @@ pub enum Error {
     #[error("no valid response: {0}")]
     Exchange(#[from] hyper::Error),
     /// The server may have received the request.
-    #[error("no complete response in time")]
+    #[error("no response in time")]
     Timeout,
+    /// The server responded with this status, but did not complete the body in time.
+    #[error("no complete response in time")]
+    BodyTimeout(http::StatusCode),
 }

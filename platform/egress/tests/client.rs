@@ -12,7 +12,8 @@ use tokio::io::{AsyncBufReadExt, AsyncRead, AsyncWrite, AsyncWriteExt, BufReader
 use tokio::net::TcpListener;
 use tokio_rustls::TlsAcceptor;
 
-const LIMITS: Limits = Limits { timeout: Duration::from_secs(30), max_body_bytes: 4 };
+const LIMITS: Limits =
+    Limits { timeout: Duration::from_secs(30), max_body_bytes: 4, max_idle_time: Duration::from_secs(30) };
 const OK: &str = "HTTP/1.1 200 OK\r\ncontent-length: 2\r\n\r\nok";
 const PUBLIC: Access = Access::PublicOr(Vec::new());
 
@@ -99,6 +100,16 @@ async fn idle_connection_is_reused_only_with_access_to_its_address() {
     assert_eq!(*server.connections.lock().unwrap(), [[head.clone(), head]]);
 }
 
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn closing_connection_does_not_fail_the_next_request() {
+    let server = Server::start("HTTP/1.1 200 OK\r\nconnection: close\r\ncontent-length: 2\r\n\r\nok", None).await;
+    let client = Client::new(None, "").unwrap();
+    for _ in 0..200 {
+        get(&client, &server.url("http://127.0.0.1"), &Access::Any).await.unwrap();
+    }
+    assert_eq!(server.requests_by_connection(), [1; 200]);
+}
+
 #[tokio::test]
 async fn redirect_is_returned_and_not_followed() {
     let server = Server::start("HTTP/1.1 307 Moved\r\nlocation: /other\r\ncontent-length: 0\r\n\r\n", None).await;
@@ -120,6 +131,15 @@ async fn oversized_body_is_dropped_with_its_connection() {
 #[tokio::test]
 async fn unfinished_response_times_out() {
     let server = Server::start("HTTP/1.1 200 OK\r\ncontent-length: 2\r\n\r\no", None).await;
+    let request = Request::get(server.url("http://127.0.0.1")).body(Bytes::new()).unwrap();
+    let limits = Limits { timeout: Duration::from_secs(2), ..LIMITS };
+    let result = Client::new(None, "").unwrap().send(request, &Access::Any, limits).await;
+    assert!(matches!(result, Err(Error::BodyTimeout(status)) if status == 200), "{result:?}");
+}
+
+#[tokio::test]
+async fn silent_server_times_out() {
+    let server = Server::start("", None).await;
     let request = Request::get(server.url("http://127.0.0.1")).body(Bytes::new()).unwrap();
     let limits = Limits { timeout: Duration::from_millis(100), ..LIMITS };
     let result = Client::new(None, "").unwrap().send(request, &Access::Any, limits).await;

@@ -33,6 +33,8 @@ const MAX_QUEUED: usize = 20_000;
 const TIMEOUT: Duration = Duration::from_secs(10);
 /// The maximum size of a response body. The body is read only so that the connection can be reused.
 const MAX_RESPONSE_BYTES: usize = 16 << 10;
+/// A connection that has been idle for longer is not reused, because a firewall may have silently dropped it.
+const MAX_IDLE_TIME: Duration = Duration::from_secs(30);
 /// The delay in seconds before each attempt, unless the service requests a longer one.
 const PAUSES_S: [u64; 4] = [0, 1, 10, 60];
 const MAX_RETRY_AFTER_S: u64 = 600;
@@ -182,7 +184,7 @@ impl Push {
         }
         let request = request.body(encrypt(target, delivery.kind.text())?.into())?;
         // The operator has named the hosts, and may run a push service in a private network.
-        let limits = Limits { timeout: TIMEOUT, max_body_bytes: MAX_RESPONSE_BYTES };
+        let limits = Limits { timeout: TIMEOUT, max_body_bytes: MAX_RESPONSE_BYTES, max_idle_time: MAX_IDLE_TIME };
         Ok(self.https.send(request, &Access::Any, limits).await?)
     }
 }

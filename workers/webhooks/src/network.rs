@@ -15,6 +15,8 @@ use crate::config::ConfigError;
 
 /// The maximum size of a receiver's answer. It leaves room for Slack's formatting around a text of the maximum size.
 const MAX_ANSWER_BYTES: usize = 64 << 10;
+/// Some servers close a connection after 2 idle seconds, and a request that is sent at that moment fails.
+const MAX_IDLE_TIME: Duration = Duration::from_millis(1_500);
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Destination {
@@ -76,19 +78,30 @@ impl Egress {
         }
         let request = request.body(post.body).map_err(|_| FailureCode::Connection)?;
         let host = request.uri().host().unwrap_or_default().to_owned();
-        let limits = Limits { timeout: post.timeout, max_body_bytes: MAX_ANSWER_BYTES };
-        let response = client.send(request, &access, limits).await.map_err(|error| {
-            tracing::warn!(host, %error, "webhook request failed");
-            match error {
-                Error::Resolve(_) => FailureCode::Dns,
-                Error::Forbidden(_) => FailureCode::AddressNotAllowed,
-                Error::Url | Error::Connect(_) | Error::Exchange(_) => FailureCode::Connection,
-                Error::Tls(_) => FailureCode::Tls,
-                Error::Timeout => FailureCode::Timeout,
+        let limits = Limits { timeout: post.timeout, max_body_bytes: MAX_ANSWER_BYTES, max_idle_time: MAX_IDLE_TIME };
+        let response = match client.send(request, &access, limits).await {
+            Ok(response) => response,
+            // The status counts, or else an event that the receiver has accepted would be repeated without end.
+            Err(Error::BodyTimeout(status)) => {
+                return Ok(Reply { status: status.as_u16(), retry_after: None, body: None });
             }
-        })?;
+            Err(error) => {
+                tracing::warn!(host, %error, "webhook request failed");
+                return Err(cause(&error));
+            }
+        };
         let retry_after = response.retry_after(self.clock.now_us() / 1_000_000);
         Ok(Reply { status: response.status.as_u16(), retry_after, body: response.body })
+    }
+}
+
+fn cause(error: &Error) -> FailureCode {
+    match error {
+        Error::Resolve(_) => FailureCode::Dns,
+        Error::Forbidden(_) => FailureCode::AddressNotAllowed,
+        Error::Url | Error::Connect(_) | Error::Exchange(_) => FailureCode::Connection,
+        Error::Tls(_) => FailureCode::Tls,
+        Error::Timeout | Error::BodyTimeout(_) => FailureCode::Timeout,
     }
 }
 

@@ -88,7 +88,7 @@ impl Sender {
                 timeout: time_left.min(ROUTER_TIMEOUT),
             };
             match self.seams.http.post(post).await {
-                Ok(reply) if is_final(reply.status) => return Some(reply),
+                Ok(reply) if is_final(&reply) => return Some(reply),
                 Ok(Reply { status, .. }) => tracing::warn!(router, status, "a router did not accept a response"),
                 Err(cause) => tracing::debug!(router, ?cause, "cannot reach a router"),
             }
@@ -97,8 +97,12 @@ impl Sender {
     }
 }
 
-fn is_final(status: u16) -> bool {
-    matches!(status, 200..300 | 400..500) && !matches!(status, 408 | 429)
+/// Whether a router has accepted or refused a response. Its body is then one word. Any other body comes from a proxy,
+/// or from a router of a release without webhooks.
+fn is_final(reply: &Reply) -> bool {
+    let body = reply.body.as_deref().unwrap_or_default();
+    let is_word = !body.is_empty() && body.iter().all(|byte| byte.is_ascii_lowercase() || *byte == b'_');
+    is_word && matches!(reply.status, 200 | 400..500) && reply.status != 429
 }
 
 fn is_json_object(body: &[u8]) -> bool {

@@ -101,17 +101,17 @@ async fn failure_stops_the_later_events() {
 
 #[tokio::test(start_paused = true)]
 async fn plain_text_is_an_answer_only_to_a_command() {
-    let (outcome, ids) = deliver(HookKind::Outgoing, 0, |_| (0, 200, "OK")).await;
+    let (outcome, ids) = deliver(HookKind::Outgoing, 0, |_| (0, 200, "ok")).await;
     assert_eq!((cause(&outcome), ids.join(" ")), ((35, None), "h-10 h-20 h-30".to_owned()));
-    let (_, ids) = deliver(HookKind::Command, 0, |_| (0, 200, "OK")).await;
+    let (_, ids) = deliver(HookKind::Command, 0, |_| (0, 200, "ok")).await;
     assert_eq!(ids, ["h-10", "answer-10", "h-20", "answer-20", "h-30", "answer-30"]);
 }
 
 #[tokio::test(start_paused = true)]
 async fn answer_goes_to_the_next_router_and_a_refusal_is_final() {
     let script: Script = |post| match post.url.split('.').next().unwrap() {
-        "http://first" => (0, 503, ""),
-        "http://second" => (0, 403, ""),
+        "http://first" => (0, 404, "Not Found"),
+        "http://second" => (0, 403, "action_prohibited"),
         _ => (0, 200, if id(post) == "h-10" { "{}" } else { "" }),
     };
     let (outcome, ids) = deliver(HookKind::Outgoing, 0, script).await;
