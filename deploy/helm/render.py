@@ -35,6 +35,7 @@ PARTS = {
     "router-hpa": ["router-hpa/autoscaler.yaml"],
     "search": ["search/search.yaml"],
     "sign-in": ["sign-in/network-policy.yaml"],
+    "webhooks": ["webhooks/settings.yaml", "webhooks/webhooks.yaml"],
 }
 # The file attachment components, which patch each other's objects: without a scanner, with clamd, and with an ICAP
 # scanner.
@@ -42,7 +43,7 @@ FILE_COMPONENTS = ["files", "antivirus", "icap"]
 MONITORING = ["pod-monitor.yaml", "rules.yaml", "dashboards/hansard.json", "dashboards/hansard-nodes.json", "dashboards/hansard-offices.json"]
 # Values that are passed to Kubernetes unchanged, so the schema accepts any object.
 FREE_FORM = {"resources", "nodeSelector", "affinity", "annotations"}
-SETTINGS = {"nodes": "node", "routers": "router", "digest": "digest", "push": "push"}
+SETTINGS = {"nodes": "node", "routers": "router", "digest": "digest", "push": "push", "webhooks": "webhooks"}
 # The same limit as in domain/src/base/part.rs.
 MAX_PARTS = 64
 

@@ -8,7 +8,7 @@ import sys
 import yaml
 
 SETTINGS_TABLES = pathlib.Path(__file__).parents[2] / "cli/src/settings"
-PORTS = {"node": {"rpc", "health"}, "router": {"grpc", "ws", "health"}, "scan": {"health"}, "digest": {"health"}, "push": {"health"}}
+PORTS = {"node": {"rpc", "health"}, "router": {"grpc", "ws", "health"}, "scan": {"health"}, "digest": {"health"}, "push": {"health"}, "webhooks": {"health"}}
 # Third-party containers, and workers without a gRPC health service.
 WITHOUT_GRPC = {"clamd", "freshclam", "files", "search", "backup"}
 # The DNS servers that pods must reach. Each has a destination (an address, or a namespace and pod labels) and a port.

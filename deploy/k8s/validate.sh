@@ -39,7 +39,7 @@ YAML
     # An office is a copy of its overlay, with components listed in it.
     mkdir -p "$scratch/copy"
     cp -r "$here/base" "$here/components" "$here/overlays" "$scratch/copy"
-    echo 'components: [../../components/backup, ../../components/antivirus, ../../components/search, ../../components/digest, ../../components/push]' \
+    echo 'components: [../../components/backup, ../../components/antivirus, ../../components/search, ../../components/digest, ../../components/push, ../../components/webhooks]' \
         >>"$scratch/copy/overlays/office/kustomization.yaml"
     echo "office-workers $scratch/copy/overlays/office"
 }
@@ -76,7 +76,7 @@ chart() { # VALUES
     "$helm" template hansard "$here/../helm/hansard" --namespace hansard --set "$1"
 }
 own=routers.settings.HANSARD
-workers=backup.store=s3://chat,antivirus.files=s3://files,search.enabled=true,digest.settings.HANSARD_SMTP_URL=smtp://mail,push.settings.HANSARD_CONTACT=mailto:it@example.com
+workers=backup.store=s3://chat,antivirus.files=s3://files,search.enabled=true,digest.settings.HANSARD_SMTP_URL=smtp://mail,push.settings.HANSARD_CONTACT=mailto:it@example.com,webhooks.settings.HANSARD_PUBLIC_URL=https://chat.example.com
 for values in "" \
     "$workers" \
     "monitoring=true,nodes.storageClass=fast-ssd,priorityClasses=false,nodes.settings.HANSARD_SITE=boston,nodes.settings.HANSARD_TLS_CA=/etc/hansard/tls/all.crt,${own}_TLS_CA=/etc/hansard/tls/all.crt" \
@@ -87,9 +87,9 @@ for values in "" \
     chart "$values" >"$scratch/helm-$count.yaml" || fail "the Helm chart can't be built with $values"
     count=$((count + 1))
 done
-parts=backup.parts=2,antivirus.parts=3,search.parts=4,digest.parts=5,push.parts=6
+parts=backup.parts=2,antivirus.parts=3,search.parts=4,digest.parts=5,push.parts=6,webhooks.parts=7
 chart "$workers,$parts,workers.site=paris,antivirus.siteFiles[0]=paris=s3://paris" >"$scratch/helm-parts.yaml" || fail "the Helm chart can't be built with $parts"
-[ "$(grep -c -e '--part=' "$scratch/helm-parts.yaml")" = 5 ] || fail "the Helm chart does not split all five workers"
+[ "$(grep -c -e '--part=' "$scratch/helm-parts.yaml")" = 6 ] || fail "the Helm chart does not split all six workers"
 count=$((count + 1))
 # With file attachments enabled, Helm and kustomize must install the same objects.
 "$kubectl" kustomize "$here/base" >"$scratch/base" || fail "the base can't be built"

@@ -12,6 +12,7 @@ from __future__ import annotations
 
 import contextlib
 import dataclasses
+import json
 import pathlib
 import subprocess
 import sys
@@ -35,6 +36,7 @@ TEST_THRESHOLDS = {
     "BackupMissing": [("> 3600", "> 10")],
     "BackupsStopped": [("> 6 * 3600", "> 10")],
     "BackupDrillMissing": [("> 8 * 86400", "> 10")],
+    "WebhooksWaiting": [("> 300", "> 5")],
 }
 # The rule that the runbook recommends to a company that does not monitor backups.
 BACKUPS_UNWATCHED = """
@@ -264,6 +266,28 @@ def backups(company: Company) -> None:
     company.expect_silence("backups and drills succeed")
 
 
+def webhooks(company: Company) -> None:
+    offices, policy = company.offices, company.folder / "policy.toml"
+    company.start()
+    # No receiver listens at this address.
+    receiver = address()
+    host, port = receiver.split(":")
+    policy.write_text(f'[[webhook_targets]]\nhost = "{host}"\nport = {port}\nallow_http = true\n')
+    approval = json.loads(offices.run("policy", "propose", str(policy), "--output", "json"))["id"]
+    router = company.process[ROUTER].settings
+    second_operator = offices.issue("olga", "--role", "operator")
+    credentials = {"HANSARD_ROUTER": f"http://{router['grpc_listen']}", "HANSARD_TOKEN": second_operator}
+    offices.output("operator", "confirm", approval, env=credentials)
+    room = offices.create_room("builds")
+    create = ["hook", "create", room, "CI", "--url", f"http://{receiver}"]
+    wait("the policy allows the webhook", lambda: offices.run(*create))
+    company.expect_silence("a webhook has nothing to deliver")
+    offices.send(room, "The build has passed.")
+    company.expect("no webhook worker runs", "WebhooksWaiting")
+    offices.add_worker("webhooks", ["webhooks"], public_url=f"http://{router['ws_listen']}").start()
+    company.expect_silence("the worker runs, and only the receiver is down")
+
+
 def releases(company: Company) -> None:
     """Upgrades in the documented order: nodes, then routers."""
     node, router = company.process["boston"], company.process[ROUTER]
@@ -309,7 +333,9 @@ def disk(company: Company) -> None:
     company.expect_silence("the process stops writing")
 
 
-STEPS = {step.__name__: step for step in (replicas, growth, feed, neighbours, backups, releases, clocks, disk)}
+STEPS = {
+    step.__name__: step for step in (replicas, growth, feed, neighbours, backups, webhooks, releases, clocks, disk)
+}
 
 
 def main(programs: Programs, chosen: list[str]) -> None:

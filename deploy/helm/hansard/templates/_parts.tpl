@@ -5,7 +5,7 @@ which each pod's ordinal is its part. Arguments: the root context and the object
 {{- define "hansard.parts" }}
 {{- $values := (index . 0).Values }}{{ $object := index . 1 }}{{ $name := $object.metadata.name }}
 {{- $worker := trimPrefix "hansard-" $name }}
-{{- $section := get (dict "search" $values.search "scan" $values.antivirus "push" $values.push "digest" $values.digest "backup" $values.backup) $worker | default dict }}
+{{- $section := get (dict "search" $values.search "scan" $values.antivirus "push" $values.push "webhooks" $values.webhooks "digest" $values.digest "backup" $values.backup) $worker | default dict }}
 {{- /* `helm upgrade --reuse-values` from a chart without parts leaves the value unset. */}}
 {{- $parts := int ($section.parts | default 1) }}
 {{- if gt $parts 1 }}

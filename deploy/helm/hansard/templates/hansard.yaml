@@ -17,6 +17,8 @@
 {{- $parts := dict "backup" .Values.backup.store "search" .Values.search.enabled "digest" .Values.digest.settings "push" .Values.push.settings }}
 {{- $parts = merge $parts (dict "sign-in" $outside "gateway" .Values.gateway.host "ingress" .Values.ingress.host) }}
 {{- $parts = merge $parts (dict "cert-manager" .Values.certManager "router-hpa" .Values.routers.maxReplicas) }}
+{{- /* `helm upgrade --reuse-values` from a chart without webhooks leaves the section unset. */}}
+{{- $_ := set $parts "webhooks" (get (.Values.webhooks | default dict) "settings") }}
 {{- $scanner := .Values.antivirus.scanner }}
 {{- if not (regexMatch "^(clamd|none|(icap|clamd)://.+)$" $scanner) }}{{ fail (printf "invalid antivirus.scanner %q: expected clamd, none, icap://HOST:1344/SERVICE or clamd://HOST:3310" $scanner) }}{{ end }}
 {{- $_ := set $parts (get (dict "clamd" "antivirus" "none" "files") $scanner | default "icap") .Values.antivirus.files }}

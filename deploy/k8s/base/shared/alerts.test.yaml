@@ -602,3 +602,21 @@ tests:
           - {labels: '{kind="scan"}', value: 1}
           - {labels: '{kind="push",part="1/2"}', value: 1}
           - {labels: '{kind="digest",part="1/2"}', value: 1}
+
+  - name: webhooks wait for a worker in one shard, and a failing receiver raises no alert
+    interval: 1m
+    input_series:
+      - {series: 'hansard_node_hook_waiting_seconds{shard="aa",instance="n0"}', values: '0+60x10 0x10'}
+      - {series: 'hansard_node_hook_waiting_seconds{shard="bb",instance="n1"}', values: '0x21'}
+      - {series: 'hansard_node_hooks{shard="bb",state="failing",instance="n1"}', values: '1x21'}
+    promql_expr_test:
+      - expr: ALERTS{alertname="HansardWebhooksWaiting"}
+        eval_time: 4m
+        exp_samples: []
+      - expr: count(ALERTS{alertname="HansardWebhooksWaiting",alertstate="firing"})
+        eval_time: 8m
+        exp_samples:
+          - {labels: '{}', value: 1}
+      - expr: ALERTS{alertname="HansardWebhooksWaiting"}
+        eval_time: 15m
+        exp_samples: []

@@ -344,6 +344,13 @@ groups:
           runbook_url: https://docs.example.com/hansard/runbook/HansardDigestsNotSent.md
           summary: Digest e-mails cannot be sent.
           description: Chat is not affected. Check the mail server, and the settings smtp_user and smtp_password.
+      - alert: HansardWebhooksWaiting
+        expr: max(hansard_node_hook_waiting_seconds) > 300
+        labels: {severity: ticket}
+        annotations:
+          runbook_url: https://docs.example.com/hansard/runbook/HansardWebhooksWaiting.md
+          summary: An event has waited {{ $value | humanizeDuration }} for a webhook worker.
+          description: Outgoing webhooks and slash commands are delayed, but nothing is lost. Start the webhook worker.
       - alert: HansardCheckpointsBehind
         expr: max by (shard) (hansard_node_checkpoint_behind_seconds) > 60
         for: 5m

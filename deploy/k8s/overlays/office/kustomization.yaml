@@ -33,7 +33,7 @@ configMapGenerator:
       - HANSARD_ADVERTISE_WS=wss://boston.chat.example.com/v1/connect
 patches:
   # Assigns the workers of any components listed in this file to this office.
-  - target: {kind: Deployment, name: hansard-(digest|files|push|scan|search)}
+  - target: {kind: Deployment, name: hansard-(digest|files|push|scan|search|webhooks)}
     patch: |
       - op: add
         path: /spec/template/spec/containers/0/env/-
