@@ -1,5 +1,6 @@
 """A one-node cluster with users, rooms and files for generated requests to refer to."""
 
+import base64
 import datetime
 import functools
 import pathlib
@@ -11,6 +12,7 @@ from dev import Dev, Json, Refused
 
 OPERATOR, APPROVER, AUDITOR = "alice", "approver", "auditor"
 CASE = "openapi"
+INCOMING, SECRET_HASH = "HOOK_KIND_INCOMING", base64.b64encode(bytes(32)).decode()
 # Acceptable values that are the same for all operations, by field name.
 CONSTANTS: Json = {
     "address": "https://chat.example.com",
@@ -31,9 +33,9 @@ def tomorrow() -> str:
 
 
 class Cluster(Dev):
-    # The push worker is the only part of a development cluster that connects to an address from a request.
+    # The push and webhook workers are the only parts of this cluster that would connect to an address from a request.
     options = (
-        *("--nodes=1", "--routers=1", "--shards=2", "--no-push"),
+        *("--nodes=1", "--routers=1", "--shards=2", "--no-push", "--no-webhooks"),
         '--router-setting=call_url = "https://meet.example.com/{meeting}"',
     )
 
@@ -92,6 +94,12 @@ class Objects:
         return room
 
     @functools.cached_property
+    def hook(self) -> str:
+        """An incoming webhook, which has no target."""
+        fields = {"room": self.room, "name": self._operation, "kind": INCOMING, "secretHash": SECRET_HASH}
+        return self._cluster.post(OPERATOR, "HookService/CreateHook", **fields)["hook"]["id"]
+
+    @functools.cached_property
     def upload(self) -> str:
         """An upload that has not received any bytes."""
         headers = {"authorization": f"Bearer {self._cluster.token(OPERATOR)}", "tus-resumable": "1.0.0"}
@@ -107,6 +115,12 @@ class Objects:
                 return self.room
             case "person" | "other" | "auditor":
                 return self.person
+            case "hook":
+                return self.hook
+            case "kind" if self._operation == "CreateHook":
+                return INCOMING
+            case "secretHash" if self._operation.endswith("Hook"):
+                return SECRET_HASH
             case "upload":
                 return self.upload
             case "expires" | "ends" | "accountEnds" | "sendAt":

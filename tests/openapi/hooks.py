@@ -13,7 +13,7 @@ from schemathesis.core.failures import Failure
 from schemathesis.openapi.checks import RejectedPositiveData
 
 # The fields in which a random string names nothing, so that the request would be refused at the first check.
-IDS = {"requestId", "room", "person", "other", "auditor", "case"}
+IDS = {"requestId", "room", "person", "other", "auditor", "case", "hook"}
 # The decoder's errors for numbers that JSON Schema cannot exclude: an integer outside the range of its `format`, and an
 # enum's number written as `1.0`.
 BAD_NUMBER = re.compile(

@@ -40,6 +40,11 @@ fn contents() -> Vec<Vec<u8>> {
     let field = |text: &str| Some(text.to_owned());
     let full = Content {
         picture: Some("89504e47".into()),
+        hook: field("command"),
+        url: field("https://ci.example.com/run"),
+        host: field("ci.example.com"),
+        sent: field("3,7-9"),
+        withheld: field("4"),
         recovered: Some("1700000000000000".into()),
         lost_office: Some("bangalore".into()),
         lost_since: Some("1700000000000000".into()),

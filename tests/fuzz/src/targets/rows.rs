@@ -15,7 +15,7 @@ macro_rules! target {
     };
 }
 
-pub(super) const TARGETS: [Target; 25] = [
+pub(super) const TARGETS: [Target; 26] = [
     target!("rows/head", Head),
     target!("rows/room", Room),
     target!("rows/member", Member),
@@ -42,6 +42,7 @@ pub(super) const TARGETS: [Target; 25] = [
     target!("rows/group", Group),
     target!("rows/act", Act),
     target!("rows/board", Board),
+    target!("rows/hook", Hook),
 ];
 
 /// Returns this table's rows from the golden files.
@@ -55,7 +56,9 @@ fn keyed(table: Table) -> Vec<(Vec<u8>, Vec<u8>)> {
         include_str!("../../../../domain/tests/golden/meta_rows.hex"),
         include_str!("../../../../domain/tests/golden/level2_account_rows.hex"),
     ];
-    let rows = files.into_iter().flat_map(lines).filter_map(|(name, value)| {
+    let hooks =
+        lines(include_str!("../../../../domain/tests/golden/level4_hooks.hex")).filter(|_| table == Table::Hook);
+    let rows = files.into_iter().flat_map(lines).chain(hooks).filter_map(|(name, value)| {
         let (found, key) = name.split_once(' ')?;
         (found == format!("{table:?}")).then(|| (decode_hex(key), value))
     });
