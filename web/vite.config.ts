@@ -6,7 +6,7 @@ import { serviceWorker } from './build/service-worker.ts';
 
 // `npm run dev` serves changes immediately, and proxies to a running cluster: HANSARD=http://127.0.0.1:7501 npm run dev
 const cluster = process.env.HANSARD ?? 'http://127.0.0.1:7501';
-const proxy = { '/v1': { target: cluster, ws: true } };
+const proxy = { '/v1': { target: cluster, ws: true }, '/hooks': { target: cluster } };
 // Mirrors the content security policy that routers send.
 const policy =
   "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self' blob: data:; connect-src 'self' ws:; font-src 'self'; " +

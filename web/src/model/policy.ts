@@ -20,11 +20,20 @@ export interface Rule {
   note: string;
 }
 
+export interface HookTarget {
+  /** The host or host pattern, followed by the port if the policy names one. */
+  address: string;
+  networks: string[];
+  allowsHttp: boolean;
+  isInternal: boolean;
+}
+
 export interface Policy {
   segments: Segment[];
   rules: Rule[];
   /** The names of the content rules that hold messages for review. */
   holdRules: string[];
+  hookTargets: HookTarget[];
 }
 
 export type Meeting = 'free' | 'ask' | 'never';
@@ -38,10 +47,10 @@ export interface Verdict {
 type TomlTable = Record<string, unknown>;
 
 const TABLE_HEADER = /^\[(\[?)(\w+)(?:\.("(?:[^"\\]|\\.)*"))?\]+$/;
-const KEY_VALUE = /^(name|groups|people|between|and|note|answer) = (.*)$/;
+const KEY_VALUE = /^(name|groups|people|between|and|note|answer|host|port|networks|allow_http|internal) = (.*)$/;
 
 export function parsePolicy(text: string): Policy {
-  const policy: Policy = { segments: [], rules: [], holdRules: [] };
+  const policy: Policy = { segments: [], rules: [], holdRules: [], hookTargets: [] };
   let table: TomlTable = {};
   const finishTable = (): void => {
     const { kind, name = '', answer } = table;
@@ -53,6 +62,13 @@ export function parsePolicy(text: string): Policy {
       policy.rules.push({ effect: kind, name: String(name), between: list('between'), and: list('and'), note });
     } else if (kind === 'content' && answer === 'hold') {
       policy.holdRules.push(String(name));
+    } else if (kind === 'webhook_targets') {
+      policy.hookTargets.push({
+        address: [table.host, table.port].filter(Boolean).join(':'),
+        networks: list('networks'),
+        allowsHttp: table.allow_http === true,
+        isInternal: table.internal === true,
+      });
     }
   };
   for (const line of text.split('\n')) {

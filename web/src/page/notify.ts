@@ -13,7 +13,7 @@ import { titleOf } from './room/title.tsx';
 import { navigate, route } from './route.ts';
 import { hasLevel3 } from './server.ts';
 import { call, loadPeople, me, personOf, roomOf, setNotificationHandlers } from './session.ts';
-import { nameOf } from './ui/name.ts';
+import { markedNameOf } from './ui/avatar.tsx';
 import { t } from './words.ts';
 
 const MAX_BODY_LENGTH = 160;
@@ -103,7 +103,7 @@ async function show(event: EventJson): Promise<void> {
   const sender = event.sender ?? '';
   const room = roomOf(id).peek();
   await loadPeople([sender, ...(room?.peers ?? [])]);
-  const senderName = nameOf(personOf(sender).peek());
+  const senderName = markedNameOf(personOf(sender).peek());
   const title = room && !room.peer ? `${senderName} · ${titleOf(room)}` : senderName;
   const options = {
     body: event.call

@@ -8,13 +8,17 @@ export interface Secret {
 }
 
 export async function generateSecret(): Promise<Secret> {
-  const bytes = crypto.getRandomValues(new Uint8Array(32));
-  const hash = new Uint8Array(await crypto.subtle.digest('SHA-256', bytes));
+  const bytes = generateBytes();
   const plain = base64(bytes).replaceAll('+', '-').replaceAll('/', '_').replaceAll('=', '');
-  return { text: `hansard_${plain}`, hash: base64(hash) };
+  return { text: `hansard_${plain}`, hash: await hashOf(bytes) };
 }
 
-function base64(bytes: Uint8Array): string {
+export const generateBytes = (): Uint8Array<ArrayBuffer> => crypto.getRandomValues(new Uint8Array(32));
+
+export const hashOf = async (bytes: Uint8Array<ArrayBuffer>): Promise<string> =>
+  base64(new Uint8Array(await crypto.subtle.digest('SHA-256', bytes)));
+
+export function base64(bytes: Uint8Array): string {
   return btoa(String.fromCharCode(...bytes));
 }
 

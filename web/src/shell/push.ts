@@ -85,8 +85,9 @@ async function messages(
     ]);
     // Only the newest message is shown, so add the unread count for a DM, where earlier messages may matter more.
     const count = room?.peer || room?.groupTalk ? Number(unread?.[0]?.messages) : 0;
+    const name = sender.name || sender.userName || sender.subject;
     const names = [
-      sender.name || sender.userName || sender.subject,
+      sender.bot ? `${name} (${words.bot ?? 'Bot'})` : name,
       room?.name,
       count > 1 && `${count} ${words.unread}`,
     ];

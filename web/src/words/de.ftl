@@ -113,6 +113,7 @@ owners-post-note = Nur Besitzer können hier posten. Sie können in Threads antw
 closed-note = Dieser Raum ist geschlossen und schreibgeschützt.
 
 ## Nachrichten
+bot = Bot
 automatic = automatische Antwort
 bold = Fett
 code = Code
@@ -354,14 +355,6 @@ refused-room-closed = Der Raum ist geschlossen.
 refused-room-archived = Dieser Raum ist archiviert. Ein Besitzer kann ihn wiederherstellen.
 refused-group-talk-full = Ein Gruppenchat hat höchstens sieben Mitglieder. Wandeln Sie ihn in einen privaten Raum um.
 refused-nothing-to-change = Keine Änderung erforderlich.
-refused-not-scheduled = Diese Nachricht ist nicht mehr geplant. Sie wurde gesendet oder verworfen.
-refused-too-many-scheduled = Sie haben in diesem Raum bereits 50 Nachrichten geplant. Entfernen Sie zuerst eine.
-refused-not-asked = Sie müssen diese Nachricht nicht bestätigen.
-refused-has-acknowledged = Sie haben diese Nachricht bereits bestätigt.
-refused-text-fixed = Nachrichten mit Lesebestätigung können nicht bearbeitet werden. Senden Sie eine neue Nachricht.
-refused-schedule-erased = Der Text wurde vor dem Senden endgültig gelöscht. Schreiben Sie die Nachricht neu.
-refused-schedule-revoked = Ihre Sitzungen wurden inzwischen beendet. Planen Sie die Nachricht erneut.
-refused-too-many-asked = Das Tageslimit von 50 Lesebestätigungen ist erreicht. Versuchen Sie es morgen erneut.
 refused-closed-for-good = Dieser Raum ist endgültig geschlossen und schreibgeschützt.
 refused-removed = Sie wurden aus diesem Raum entfernt. Ein Besitzer kann Sie wieder einladen.
 refused-already-member = Diese Person ist bereits Mitglied.

@@ -113,6 +113,7 @@ owners-post-note = Only owners can post in this room. You can reply in threads a
 closed-note = This room is closed and read-only.
 
 ## Messages
+bot = Bot
 automatic = automatic reply
 bold = Bold
 code = Code

@@ -26,6 +26,7 @@ import { search } from './search.ts';
 import { signIn } from './sign-in.ts';
 import { threads } from './threads.ts';
 import { touch } from './touch.ts';
+import { webhooks } from './webhooks.ts';
 import { webkit } from './webkit.ts';
 
 let cluster: Cluster;
@@ -76,6 +77,7 @@ describe('in the browser', () => {
     administration(world);
     guests(world);
     reviews(world);
+    webhooks(world);
     notice(world);
   });
   test('no page reported an error', () => assert.deepEqual(people.errors, []));

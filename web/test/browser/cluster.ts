@@ -212,7 +212,7 @@ interface PageServer {
  */
 export async function servePage(router: string): Promise<PageServer> {
   if (!process.env.FRESH) return { address: router, close: () => Promise.resolve() };
-  const proxy = { '/v1': { target: router, ws: true } };
+  const proxy = { '/v1': { target: router, ws: true }, '/hooks': { target: router } };
   const server = await preview({ logLevel: 'silent', preview: { host: '127.0.0.1', port: 0, proxy } });
   return { address: server.resolvedUrls?.local[0] ?? '', close: () => server.close() };
 }

@@ -87,3 +87,29 @@ test('a segment that spans zones lists every possible outcome', () => {
     ['ask', 'free'],
   );
 });
+
+test('webhook targets are read with their port, networks and flags', () => {
+  const targets = `
+[[webhook_targets]]
+host = "*.corp.example.com"
+port = 8080
+networks = ["10.0.0.0/8", "fd00::1/128"]
+allow_http = true
+internal = false
+
+[[webhook_targets]]
+host = "ci.example.com"
+networks = []
+allow_http = false
+internal = true
+`;
+  assert.deepEqual(parsePolicy(TEXT + targets).hookTargets, [
+    {
+      address: '*.corp.example.com:8080',
+      networks: ['10.0.0.0/8', 'fd00::1/128'],
+      allowsHttp: true,
+      isInternal: false,
+    },
+    { address: 'ci.example.com', networks: [], allowsHttp: false, isInternal: true },
+  ]);
+});

@@ -1,9 +1,10 @@
 // The details panel: a room's topic, members and settings.
-import { Files, LogOut, UserPlus } from 'lucide';
+import { Files, LogOut, UserPlus, Webhook } from 'lucide';
 import type { VNode } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
 import type { RoleJson } from '../../gen/hansard/v1/event_pb.ts';
 import type { ListMembersResponseJson, MemberJson, RoomNotifyJson } from '../../gen/hansard/v1/room_pb.ts';
+import { mayHaveHooks } from '../../model/hooks.ts';
 import { isNotes, mayInvite, type Room } from '../../shared/messages.ts';
 import { notifyOf } from '../notify.ts';
 import { Home } from '../offices/lazy.ts';
@@ -13,10 +14,11 @@ import { SectionChoice } from '../organise/place.tsx';
 import { showError } from '../room/actions.ts';
 import { navigate } from '../route.ts';
 import { hasLevel2, hasLevel3 } from '../server.ts';
-import { call, me, office, personOf, refresh, request, roomOf } from '../session.ts';
+import { call, level, me, office, personOf, refresh, request, roomOf } from '../session.ts';
 import { Avatar, Outsider, PersonName } from '../ui/avatar.tsx';
 import { FormDialog } from '../ui/form-dialog.tsx';
 import { Icon } from '../ui/icon.tsx';
+import { lazy } from '../ui/lazy.tsx';
 import { detailsOf, nameOf } from '../ui/name.ts';
 import { MenuItem, Popup } from '../ui/popup.tsx';
 import { Line } from '../ui/text.tsx';
@@ -24,6 +26,8 @@ import { t } from '../words.ts';
 import { Invite } from './invite.tsx';
 import { panel } from './open.ts';
 import { RoomChanges } from './room-changes.tsx';
+
+const Webhooks = lazy(async () => (await import('../webhooks/webhooks.tsx')).Webhooks);
 
 const PAGE = 200;
 /** A longer member list is placed last, because it would hide the controls below it. */
@@ -67,6 +71,7 @@ export function Details({ id }: { id: string }): VNode | null {
           <Icon of={Files} size={16} /> {t('files-here')}
         </button>
       )}
+      {mayHaveHooks(room, level.value) && <WebhooksSection key={id} room={room} />}
       {hasLevel2.value && !isNotes(room) && <Notify id={id} />}
       {!room.archived && <SectionChoice room={room} />}
       {hasLevel3.value && <RoomChanges room={room} />}
@@ -83,6 +88,18 @@ function accessOf({ visibility, historyShared }: Room): string {
     : historyShared
       ? 'history-is-shared'
       : 'history-not-shared';
+}
+
+function WebhooksSection({ room }: { room: Room }): VNode {
+  const [isOpen, setOpen] = useState(false);
+  return (
+    <section class="webhooks" aria-label={t('webhooks')}>
+      <button type="button" class="link" aria-expanded={isOpen} onClick={() => setOpen(!isOpen)}>
+        <Icon of={Webhook} size={16} /> {t('webhooks')}
+      </button>
+      {isOpen && <Webhooks room={room} />}
+    </section>
+  );
 }
 
 function Leave({ room }: { room: Room }): VNode {

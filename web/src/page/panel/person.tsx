@@ -7,9 +7,8 @@ import { canWriteTo, openDirect } from '../palette.tsx';
 import { availabilityOf, useLocalTime } from '../people.tsx';
 import { hasLevel3, isOperator } from '../server.ts';
 import { me, personOf, presenceOf, rereadPerson } from '../session.ts';
-import { Avatar, Outsider } from '../ui/avatar.tsx';
+import { Avatar, Outsider, PersonName } from '../ui/avatar.tsx';
 import { Icon } from '../ui/icon.tsx';
-import { nameOf } from '../ui/name.ts';
 import { t } from '../words.ts';
 
 export function PersonCard({ id }: { id: string }): VNode {
@@ -27,7 +26,7 @@ export function PersonCard({ id }: { id: string }): VNode {
     <div class="person-card">
       {id === me.value && hasLevel3.value ? <OwnAvatar /> : <Avatar id={id} size="l" />}
       <h3>
-        {nameOf(person)} <Outsider id={id} />
+        <PersonName id={id} /> <Outsider id={id} />
       </h3>
       {person?.title && <p class="quiet">{person.title}</p>}
       {word && (

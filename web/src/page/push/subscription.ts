@@ -95,6 +95,7 @@ async function subscribe(person: string, serverKey: string): Promise<State> {
     unread: t('unread'),
     unsent: t('push-unsent'),
     call: t('notify-call'),
+    bot: t('bot'),
   };
   await (await caches.open(CACHE)).put(
     '/setup',

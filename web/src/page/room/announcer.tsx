@@ -3,7 +3,7 @@ import type { VNode } from 'preact';
 import { useEffect, useRef, useState } from 'preact/hooks';
 import { plainText } from '../../model/text.ts';
 import { me, personOf } from '../session.ts';
-import { nameOf } from '../ui/name.ts';
+import { markedNameOf } from '../ui/avatar.tsx';
 import { t } from '../words.ts';
 import type { OpenRoom } from './open-room.ts';
 
@@ -30,7 +30,7 @@ export function Announcer({ open }: { open: OpenRoom }): VNode {
       lastAnnounced.current = rows.at(-1)?.seq ?? 0;
       const [first] = fresh;
       if (!first) return;
-      const senderName = nameOf(personOf(first.event.sender ?? '').peek());
+      const senderName = markedNameOf(personOf(first.event.sender ?? '').peek());
       const text = plainText(first.text).slice(0, MAX_LENGTH);
       announce(fresh.length === 1 ? `${senderName}: ${text}` : t('came-new', { messages: fresh.length }));
     }, DEBOUNCE_MS);

@@ -53,8 +53,9 @@ export function useCompletion(room: string, onChosen: (id: string, from: number,
     if (!before) {
       const extras = field.selectionStart === field.selectionEnd && writingExtras.peek();
       const typed = field.value.slice(0, field.selectionStart);
+      const onMore = (): void => update(field);
       const found = extras
-        ? [...extras.commandSuggestions(room, typed), ...extras.roomSuggestions(typed, () => update(field))]
+        ? [...extras.commandSuggestions(room, typed, onMore), ...extras.roomSuggestions(typed, onMore)]
         : [];
       if (suggestions.length || found.length) setSuggestions(found);
       setAt(0);
@@ -94,8 +95,12 @@ export function useCompletion(room: string, onChosen: (id: string, from: number,
     // The suggestions apply only to the cursor's previous position.
     if (/^(?:ArrowLeft|ArrowRight|Home|End)$/.test(event.key)) setSuggestions([]);
     const step = { ArrowDown: 1, ArrowUp: -1 }[event.key];
-    if (step) setAt((at + step + suggestions.length) % suggestions.length);
-    else if (event.key === 'Enter' || event.key === 'Tab') take(event.currentTarget as HTMLTextAreaElement, suggestion);
+    if (step) {
+      const next = (at + step + suggestions.length) % suggestions.length;
+      setAt(next);
+      document.getElementById(id)?.children[next]?.scrollIntoView({ block: 'nearest' });
+    } else if (event.key === 'Enter' || event.key === 'Tab')
+      take(event.currentTarget as HTMLTextAreaElement, suggestion);
     else if (event.key === 'Escape') setSuggestions([]);
     else return false;
     event.preventDefault();
@@ -181,7 +186,7 @@ async function nonMembers(room: string, word: string): Promise<Suggestion[]> {
 
 function personSuggestion(room: string, id: string): Suggestion {
   const person = personOf(id).peek();
-  const notes = [isNonMember(room, id) && t('not-in-room'), detailsOf(person)];
+  const notes = [person?.bot && t('bot'), isNonMember(room, id) && t('not-in-room'), detailsOf(person)];
   return {
     key: id,
     text: `@${nameOf(person)}`,

@@ -52,7 +52,9 @@ export const Row = memo(({ entry, before, timeAbove, isFirstNew, isActive, isInT
     before?.event.kind === 'message' &&
     before.event.sender === entry.event.sender &&
     (isInThread || before.event.threadSeq === entry.event.threadSeq) &&
-    before.event.automatic === entry.event.automatic &&
+    // Each automatic message, such as an alert, has its own header and time.
+    !before.event.automatic &&
+    !entry.event.automatic &&
     Math.floor(entry.time / GROUPING_MS) === Math.floor(before.time / GROUPING_MS);
   return (
     <>
@@ -131,7 +133,7 @@ function Message({ entry, isContinuation, isActive, isInThread, isTarget }: Mess
               <PersonName id={sender} />
             </strong>
             <Outsider id={sender} /> <time dateTime={time}>{timeOf(entry.time)}</time>{' '}
-            {automatic && <small>{t('automatic')}</small>}
+            {automatic && !personOf(sender).value?.bot && <small>{t('automatic')}</small>}
             {/* It was held for review, or recovered after a failover. */}
             {written && (
               <small>{t(recovered ? 'recovered-at' : 'written-at', { time: dayAndTimeOf(Date.parse(written)) })}</small>

@@ -4,7 +4,7 @@ import { timeOf } from '../../model/time.ts';
 import type { Entry } from '../../model/timeline.ts';
 import { BranchEvent, Restored } from '../offices/lazy.ts';
 import { personOf, roomOf } from '../session.ts';
-import { nameOf } from '../ui/name.ts';
+import { markedNameOf } from '../ui/avatar.tsx';
 import { t } from '../words.ts';
 import { writingExtras } from '../writing/lazy.ts';
 
@@ -50,8 +50,8 @@ export function SystemLine({ entry, isActive, isContinuation }: Props): VNode {
   const followsOrigin = !event.sender && /parted|closed/.test(kind) && roomOf(event.room ?? '').peek()?.origin;
   const isOfBranch = kind.startsWith('branch_') || event.origin || followsOrigin;
   const args = {
-    who: event.sender ? nameOf(personOf(event.sender).value) : t('system'),
-    whom: event.person ? nameOf(personOf(event.person).value) : '',
+    who: event.sender ? markedNameOf(personOf(event.sender).value) : t('system'),
+    whom: event.person ? markedNameOf(personOf(event.person).value) : '',
     role: event.role ?? '',
     name: event.name ?? '',
     topic: event.topic ?? '',
@@ -68,6 +68,8 @@ export function SystemLine({ entry, isActive, isContinuation }: Props): VNode {
         <BranchEvent event={event} />
       ) : kind === 'room_restored' ? (
         <Restored event={event} />
+      ) : kind.startsWith('hook_') && extras ? (
+        <extras.HookEvent event={event} />
       ) : arrivals && extras ? (
         <extras.Arrivals events={arrivals} />
       ) : (

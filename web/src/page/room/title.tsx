@@ -5,7 +5,7 @@ import { Archive, Hash, Lock, StickyNote, Users } from 'lucide';
 import type { VNode } from 'preact';
 import { isNotes, type Room } from '../../shared/messages.ts';
 import { personOf, roomOf, rooms } from '../session.ts';
-import { Avatar } from '../ui/avatar.tsx';
+import { Avatar, markedNameOf } from '../ui/avatar.tsx';
 import { Icon } from '../ui/icon.tsx';
 import { nameOf, stripBidi } from '../ui/name.ts';
 import { language, t } from '../words.ts';
@@ -27,7 +27,7 @@ export const namesOf = (people: readonly string[]): string =>
 
 export function titleOf(room: Room): string {
   if (room.peers) return isNotes(room) ? t('notes-to-self') : namesOf(room.peers);
-  return room.peer ? nameOf(personOf(room.peer).value) : stripBidi(room.name);
+  return room.peer ? markedNameOf(personOf(room.peer).value) : stripBidi(room.name);
 }
 
 /** A computed signal, because sorting hundreds of rooms is slow. */

@@ -14,6 +14,7 @@ import { showToast } from '../ui/toast.tsx';
 import { t } from '../words.ts';
 import { Changes } from './changes.tsx';
 import { DryRun } from './dry-run.tsx';
+import { HookTargets } from './hook-targets.tsx';
 import { Splits } from './splits.tsx';
 import { Table } from './table.tsx';
 
@@ -136,6 +137,7 @@ function Version({ version, active }: { version: number; active: PolicyVersion }
         <p>{policy.since ? t('rules-since', { day: dateOf(Date.parse(policy.since)) }) : t('rules-never')}</p>
       )}
       {draft === undefined && policy.text && <Table key={policy.version} text={policy.text} />}
+      {draft === undefined && <HookTargets text={policy.text} />}
       {draft === undefined ? (
         policy.text && (
           <details class="whole-book" open={!isActive}>

@@ -163,8 +163,10 @@ export class AnchoredList {
       if (Math.abs(offset) >= 0.5) scroller.scrollTop += offset;
       const moved = scroller.scrollTop - this.top;
       this.top += moved;
-      // The row is as close to its target as it can get, so anchor it at its current offset.
-      if (typeof at !== 'number') this.currentAnchor = { key, at: box.bottom - edge.top - moved };
+      // The row is as close to its target as it can get, so anchor it at its current offset. A list that is too
+      // short to scroll cannot hold a row in place, and a stale offset would leave its last rows unrendered.
+      if (typeof at !== 'number' || scroller.scrollHeight <= scroller.clientHeight)
+        this.currentAnchor = { key, at: box.bottom - edge.top - moved };
     }
     this.renderMoreIfNeeded(scroller.scrollHeight - this.top - edge.height < 200);
   }

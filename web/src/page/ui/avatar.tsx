@@ -1,4 +1,5 @@
 import type { VNode } from 'preact';
+import type { PersonJson } from '../../gen/hansard/v1/person_pb.ts';
 import { pictureOf } from '../colleagues/pictures.ts';
 import { availabilityOf } from '../people.tsx';
 import { personOf, presenceOf } from '../session.ts';
@@ -7,9 +8,25 @@ import { nameOf } from './name.ts';
 
 const HUES = 8;
 
+/** A bot's name is always marked, because its creator can choose any name, including a user's. */
 export function PersonName({ id }: { id: string }): VNode {
-  return <>{nameOf(personOf(id).value)}</>;
+  const person = personOf(id).value;
+  return (
+    <>
+      {nameOf(person)}
+      {person?.bot && (
+        <>
+          {' '}
+          <span class="tag">{t('bot')}</span>
+        </>
+      )}
+    </>
+  );
 }
+
+/** The equivalent of `PersonName` for plain text, such as a notification. */
+export const markedNameOf = (person: PersonJson | undefined): string =>
+  person?.bot ? `${nameOf(person)} (${t('bot')})` : nameOf(person);
 
 export function Outsider({ id }: { id: string }): VNode | null {
   return personOf(id).value?.zone === 'ZONE_OUTSIDE' ? <span class="tag outsider">{t('outsider')}</span> : null;

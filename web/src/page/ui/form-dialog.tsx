@@ -1,5 +1,5 @@
 import type { ComponentChildren, VNode } from 'preact';
-import { useState } from 'preact/hooks';
+import { useLayoutEffect, useRef, useState } from 'preact/hooks';
 import { Refused } from '../../session/fault.ts';
 import { messageOf } from '../room/open-room.ts';
 import { t } from '../words.ts';
@@ -57,6 +57,9 @@ interface FormProps {
 export function Form({ action = t('save'), submit, onCancel, children }: FormProps): VNode {
   const [isBusy, setBusy] = useState(false);
   const [fault, setFault] = useState('');
+  const footer = useRef<HTMLElement>(null);
+  // In a form that scrolls, an error would appear partly out of view.
+  useLayoutEffect(() => void (fault && footer.current?.scrollIntoView({ block: 'nearest' })), [fault]);
   const send = async (event: SubmitEvent): Promise<void> => {
     event.preventDefault();
     setBusy(true);
@@ -76,7 +79,7 @@ export function Form({ action = t('save'), submit, onCancel, children }: FormPro
           {fault}
         </p>
       )}
-      <footer>
+      <footer ref={footer}>
         <button type="button" class="button" onClick={onCancel}>
           {t('cancel')}
         </button>

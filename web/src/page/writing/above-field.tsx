@@ -1,4 +1,5 @@
-// The notes above the composer: new replies, scheduled messages, the preview, and a pending read confirmation request.
+// The notes above the composer: new replies, scheduled messages, the preview, a pending read confirmation request, and
+// who sees a command.
 
 import { BadgeCheck, CalendarClock, TriangleAlert, X } from 'lucide';
 import type { VNode } from 'preact';
@@ -8,7 +9,9 @@ import { hasLevel3 } from '../server.ts';
 import { roomOf } from '../session.ts';
 import { Icon } from '../ui/icon.tsx';
 import { t } from '../words.ts';
+import { addedCommandsOf } from './commands.tsx';
 import { type FieldProps, isFormatting, Preview } from './format.tsx';
+import { HookCommandNote } from './hook-commands.tsx';
 import { PeerQuiet } from './peer-quiet.tsx';
 import { isRefused, scheduled, scheduling } from './scheduled.ts';
 import { NewReplies } from './threads.tsx';
@@ -23,6 +26,7 @@ export function AboveField({ open, draft, field }: FieldProps & { open: OpenRoom
       <ScheduledHere open={open} />
       {isFormatting.value && <Preview field={field} draft={draft} />}
       <ConfirmationNote draft={draft} />
+      <HookCommandNote field={field} draft={draft} hooks={addedCommandsOf(open.id)} />
     </>
   );
 }

@@ -3,7 +3,7 @@
 import type { VNode } from 'preact';
 import type { EventJson } from '../../shared/messages.ts';
 import { personOf } from '../session.ts';
-import { nameOf } from '../ui/name.ts';
+import { markedNameOf } from '../ui/avatar.tsx';
 import { language, t } from '../words.ts';
 import { PeopleList, showDialog } from './dialogs.tsx';
 import { whenOf } from './times.ts';
@@ -14,7 +14,7 @@ const newcomerOf = ({ kind, person = '', sender = '' }: EventJson): string => (k
 
 function namesIn(events: EventJson[]): string {
   const named = events.length > MAX_NAMED ? events.slice(0, MAX_NAMED - 1) : events;
-  const names = named.map(event => nameOf(personOf(newcomerOf(event)).value));
+  const names = named.map(event => markedNameOf(personOf(newcomerOf(event)).value));
   if (named !== events) names.push(t('arrivals-others', { others: events.length - named.length }));
   return new Intl.ListFormat(language()).format(names);
 }
@@ -23,7 +23,7 @@ export function Arrivals({ events }: { events: readonly EventJson[] }): VNode {
   const byInviter = [...Map.groupBy(events, ({ kind, sender }) => kind === 'invited' && sender)];
   const sentences = byInviter.map(([inviter, events]) =>
     inviter
-      ? t('event-invited', { who: nameOf(personOf(inviter).value), whom: namesIn(events) })
+      ? t('event-invited', { who: markedNameOf(personOf(inviter).value), whom: namesIn(events) })
       : t('arrivals-joined', { who: namesIn(events), people: events.length }),
   );
   const showAll = (): void => {

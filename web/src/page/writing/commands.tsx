@@ -1,5 +1,6 @@
-// Slash commands. Each makes the same calls as the equivalent button.
+// The built-in slash commands. Each makes the same calls as the equivalent button.
 
+import type { HookJson } from '../../gen/hansard/v1/hook_pb.ts';
 import type { CommitJson, RoomJson } from '../../gen/hansard/v1/room_pb.ts';
 import { parseReminder } from '../../model/commands.ts';
 import { clusterNow } from '../../shared/clock.ts';
@@ -18,9 +19,11 @@ import { hasLevel3 } from '../server.ts';
 import { link, me, refresh, request, roomOf } from '../session.ts';
 import { setAvailability } from '../status-menu.tsx';
 import { validationError } from '../ui/form-dialog.tsx';
+import { stripBidi } from '../ui/name.ts';
 import { showToast } from '../ui/toast.tsx';
 import { t } from '../words.ts';
 import { DialogForm, showDialog } from './dialogs.tsx';
+import { hookCommandsOf, loadWhileTyping } from './hook-commands.tsx';
 import { inviteesIn } from './short-names.tsx';
 import { faultOfTime, whenOf } from './times.ts';
 
@@ -56,21 +59,37 @@ function commandsOf(id: string): Command[] {
   return COMMANDS.filter(({ isAvailable }) => room && (isAvailable?.(room) ?? true));
 }
 
-/** Returns command suggestions. A complete name has none, so that Enter runs the command. */
-export function commandSuggestions(room: string, before: string): Suggestion[] {
+export const isBuiltInCommand = (word: string): boolean => COMMANDS.some(({ name }) => name === word);
+
+/** Returns the commands that the room's owners have added, except those that a built-in command hides. */
+export const addedCommandsOf = (room: string): HookJson[] =>
+  hookCommandsOf(room).filter(({ command }) => !commandsOf(room).some(({ name }) => name === command));
+
+/**
+ * Returns command suggestions. A complete name has none, so that Enter runs the command. `onMore` is called when the
+ * room's own commands have been loaded.
+ */
+export function commandSuggestions(room: string, before: string, onMore: () => void): Suggestion[] {
   const typed = before.toLowerCase();
-  return commandsOf(room)
-    .filter(({ name }) => typed && `/${name}`.startsWith(typed) && `/${name}` !== typed)
-    .map(({ name }) => ({
-      key: name,
-      text: `/${name}`,
-      from: 0,
-      content: (
-        <>
-          <strong>/{name}</strong> <small>{t('command-hint', { name })}</small>
-        </>
-      ),
-    }));
+  loadWhileTyping(room, typed, onMore);
+  const all = [
+    ...commandsOf(room).map(({ name }) => ({ name, hint: () => t('command-hint', { name }) })),
+    ...addedCommandsOf(room).map(({ command = '', name = '' }) => ({
+      name: command,
+      hint: () => t('command-hook-hint', { name: stripBidi(name) }),
+    })),
+  ].filter(({ name }) => typed && `/${name}`.startsWith(typed));
+  if (all.some(({ name }) => `/${name}` === typed)) return [];
+  return all.map(({ name, hint }) => ({
+    key: name,
+    text: `/${name}`,
+    from: 0,
+    content: (
+      <>
+        <strong>/{name}</strong> <small>{hint()}</small>
+      </>
+    ),
+  }));
 }
 
 /** Runs the command in a draft, and restores the draft if it fails. Returns whether the room supports the command. */
@@ -93,7 +112,10 @@ export function runCommand(id: string, draft: string, name: string, rest: string
 }
 
 export function askAboutCommand(room: string, name: string, sendAsText: () => void): void {
-  const names = commandsOf(room).map(({ name }) => `/${name}`);
+  const names = [
+    ...commandsOf(room).map(({ name }) => `/${name}`),
+    ...addedCommandsOf(room).map(({ command }) => `/${command}`),
+  ];
   showDialog(
     t('audience-title'),
     <DialogForm action={t('command-as-text')} submit={() => void sendAsText()}>

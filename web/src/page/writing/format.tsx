@@ -63,7 +63,7 @@ export function formatByKey(field: HTMLTextAreaElement, letter: string): boolean
 }
 
 /** Returns the field's element. The ref is still empty when these components first render together with the field. */
-function useField({ field }: FieldProps): HTMLTextAreaElement | null {
+export function useField({ field }: FieldProps): HTMLTextAreaElement | null {
   const [element, setElement] = useState(field.current);
   useLayoutEffect(() => setElement(field.current));
   return element;

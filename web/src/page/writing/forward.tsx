@@ -18,10 +18,10 @@ import { SEND } from '../room/sending.ts';
 import { RoomIcon, titleOf } from '../room/title.tsx';
 import { navigate } from '../route.ts';
 import { link, me, personOf, refresh, request, roomOf, rooms, send, unsent } from '../session.ts';
-import { Avatar, PersonName } from '../ui/avatar.tsx';
+import { Avatar, markedNameOf, PersonName } from '../ui/avatar.tsx';
 import { Choice } from '../ui/choice.tsx';
 import { Icon } from '../ui/icon.tsx';
-import { detailsOf, nameOf } from '../ui/name.ts';
+import { detailsOf } from '../ui/name.ts';
 import { Text } from '../ui/text.tsx';
 import { showToast } from '../ui/toast.tsx';
 import { t } from '../words.ts';
@@ -40,7 +40,12 @@ interface Target {
 }
 
 function quotedOf({ event: { room, sender = '', files }, seq, text }: Entry): Quoted {
-  return { author: nameOf(personOf(sender).peek()), address: `${location.origin}/rooms/${room}/${seq}`, text, files };
+  return {
+    author: markedNameOf(personOf(sender).peek()),
+    address: `${location.origin}/rooms/${room}/${seq}`,
+    text,
+    files,
+  };
 }
 
 export function quote(entry: Entry, place: string): void {

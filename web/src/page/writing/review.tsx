@@ -8,14 +8,15 @@ import { attachedTo } from '../files/attached.ts';
 import { hasLevel2 } from '../server.ts';
 import { t } from '../words.ts';
 import { askAboutMentions } from './audience.tsx';
-import { askAboutCommand, runCommand } from './commands.tsx';
+import { addedCommandsOf, askAboutCommand, runCommand } from './commands.tsx';
 import { showDialog } from './dialogs.tsx';
+import { loadHookCommands } from './hook-commands.tsx';
 import { linkableRooms } from './room-suggestions.tsx';
 import { AmbiguousNamesForm, type Guess, guessNames, lookUpNames, mentionOf } from './short-names.tsx';
 
 const SHRUG = '¯\\_(ツ)_/¯';
 
-/** Drafts whose @mentions are being looked up. A second Enter must not send them twice. */
+/** Drafts whose command or @mentions are being looked up. A second Enter must not send them twice. */
 const lookingUp = new Set<string>();
 
 /** Calls `send` once the draft is ready. It is not called for a command, or if the user cancels. */
@@ -34,7 +35,21 @@ export function review(room: string, draft: string, isScheduled: boolean, send: 
     return sendAsText();
   }
   if (isScheduled || attachedTo(draft).length || !runCommand(room, draft, name, rest))
-    askAboutCommand(room, name, sendAsText);
+    void reviewCommand(room, draft, name, sendAsText);
+}
+
+/** Sends a command that the room's owners have added, and asks about any other. */
+async function reviewCommand(room: string, draft: string, name: string, send: () => void): Promise<void> {
+  if (lookingUp.has(draft)) return;
+  const isAdded = (): boolean => addedCommandsOf(room).some(({ command }) => command === name);
+  if (!isAdded()) {
+    const { text } = draftOf(draft);
+    lookingUp.add(draft);
+    await loadHookCommands(room).finally(() => lookingUp.delete(draft));
+    if (draftOf(draft).text !== text) return;
+  }
+  if (isAdded()) send();
+  else askAboutCommand(room, name, send);
 }
 
 async function reviewNames(room: string, draft: string, send: () => void): Promise<void> {

@@ -260,3 +260,6 @@ time-past = Wählen Sie einen Zeitpunkt in der Zukunft.
 me = mir
 find-room = Raum nach Namen suchen
 time-zone = Zeitzone
+
+## Webhooks
+webhooks = Webhooks

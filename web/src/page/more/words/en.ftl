@@ -260,3 +260,6 @@ time-past = That time has passed. Choose a time in the future.
 me = me
 find-room = Find a room by name
 time-zone = Time zone
+
+## Webhooks
+webhooks = Webhooks

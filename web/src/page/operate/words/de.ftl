@@ -10,7 +10,6 @@ ask-state = { $state ->
         [ASK_STATE_ALLOWED] Genehmigt
        *[other] Abgelehnt
     }
-bot = Bot
 operator = Operator
 locked-out = Deaktiviert
 change-person = { $name } verwalten

@@ -10,7 +10,6 @@ ask-state = { $state ->
         [ASK_STATE_ALLOWED] Approved
        *[other] Rejected
     }
-bot = Bot
 operator = Operator
 locked-out = Deactivated
 change-person = Manage { $name }

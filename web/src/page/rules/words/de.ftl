@@ -104,3 +104,11 @@ rehearsal-rule = { $answer ->
        *[log] Wären protokolliert worden
     }: { $messages }.
 rehearsal-room = Ausgeschlossene Benutzer: { $names }. Von ihnen gesendete Nachrichten: { $stopped }. Nachrichten, die sie nicht erhalten hätten: { $unread }.
+
+## Webhook-Ziele
+targets = Webhook-Ziele
+targets-text = Ausgehende Webhooks und Slash-Befehle können Nachrichten nur an diese Hosts senden. Die Regeln für externe Benutzer gelten auch für externe Ziele.
+target-internal = Intern
+target-https = Nur HTTPS
+target-http = HTTPS oder unverschlüsseltes HTTP
+target-networks = Erlaubte Netze: { $networks }

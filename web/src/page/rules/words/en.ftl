@@ -107,3 +107,11 @@ rehearsal-rule = { $answer ->
        *[other] { $messages } messages.
     }
 rehearsal-room = Excluded users: { $names }. Messages they sent: { $stopped }. Messages they would not have received: { $unread }.
+
+## Webhook targets
+targets = Webhook targets
+targets-text = Outgoing webhooks and slash commands can send messages only to these hosts. The rules for external users also apply to external targets.
+target-internal = Internal
+target-https = HTTPS only
+target-http = HTTPS or unencrypted HTTP
+target-networks = Allowed networks: { $networks }

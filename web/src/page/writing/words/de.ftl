@@ -145,6 +145,14 @@ ack-who = Bestätigungen anzeigen
 ack-progress = Bestätigt: { $done } von { $all }.
 ack-remind = Erinnerung senden
 ack-reminded = Alle, die noch nicht bestätigt haben, werden erinnert.
+refused-not-scheduled = Diese Nachricht ist nicht mehr geplant. Sie wurde gesendet oder verworfen.
+refused-too-many-scheduled = Sie haben in diesem Raum bereits 50 Nachrichten geplant. Entfernen Sie zuerst eine.
+refused-not-asked = Sie müssen diese Nachricht nicht bestätigen.
+refused-has-acknowledged = Sie haben diese Nachricht bereits bestätigt.
+refused-text-fixed = Nachrichten mit Lesebestätigung können nicht bearbeitet werden. Senden Sie eine neue Nachricht.
+refused-schedule-erased = Der Text wurde vor dem Senden endgültig gelöscht. Schreiben Sie die Nachricht neu.
+refused-schedule-revoked = Ihre Sitzungen wurden inzwischen beendet. Planen Sie die Nachricht erneut.
+refused-too-many-asked = Das Tageslimit von 50 Lesebestätigungen ist erreicht. Versuchen Sie es morgen erneut.
 refused-reminded-lately = Die letzte Erinnerung liegt weniger als eine Stunde zurück. Versuchen Sie es später erneut.
 ack-save = CSV herunterladen
 ack-time = Zeit ({ $zone })
@@ -197,6 +205,8 @@ command-hint = { $name ->
 command-unknown = /{ $name } ist hier kein gültiger Befehl. Wenn Sie ihn als Text senden, sehen ihn alle im Raum.
 command-alone = /{ $name } kann weder Anhänge enthalten noch geplant werden. Wenn Sie den Befehl als Text senden, sehen ihn alle im Raum.
 command-list = Verfügbare Befehle: { $names }
+command-hook-hint = { $name } · für alle im Raum sichtbar
+command-hook-note = Alle im Raum sehen diesen Befehl. Er wird außerdem an { $host } gesendet.
 command-as-text = Als Text senden
 command-offline = Befehle funktionieren offline nicht. Versuchen Sie es erneut, sobald Sie wieder online sind.
 command-remind-usage = Geben Sie Zeit und Anlass an, z. B. „/remind mich in 2 Stunden an den Bericht“ oder „/remind mich morgen um 9:30 an den Bericht“. Datumsangaben und Wiederholungen werden nicht unterstützt.
@@ -236,3 +246,20 @@ resend-failed = { $method ->
     }
 later-unconfirmed = Nach einem Standortausfall angehalten, weil sie schon gesendet oder zurückgezogen worden sein könnte. Wenn Sie bestätigen, wird sie zur geplanten Zeit gesendet, oder sofort, falls diese vorbei ist.
 later-confirm = Bestätigen
+
+## Webhooks
+event-hook = { $kind ->
+        [hook_added] { $type ->
+                [HOOK_KIND_INCOMING] { $who } hat den Webhook { $name } hinzugefügt, der in diesem Raum posten kann
+                [HOOK_KIND_OUTGOING] { $who } hat den Webhook { $name } hinzugefügt, der die Nachrichten dieses Raums an { $host } sendet
+                [HOOK_KIND_COMMAND] { $who } hat den Befehl /{ $command } ({ $name }) hinzugefügt, der an { $host } gesendet wird
+               *[other] { $who } hat den Webhook { $name } hinzugefügt
+            }
+        [hook_rotated] { $who } hat das Secret des Webhooks { $name } erneuert
+        [hook_resumed] { $skipped ->
+                [yes] { $who } hat den Webhook { $name } fortgesetzt und die wartenden Nachrichten übersprungen
+               *[no] { $who } hat den Webhook { $name } fortgesetzt
+            }
+        [hook_removed] { $who } hat den Webhook { $name } widerrufen
+       *[other] { $who } hat den Webhook { $name } geändert
+    }

@@ -196,6 +196,8 @@ command-hint = { $name ->
 command-unknown = /{ $name } isn't a valid command here. If you send it as text, everyone in the room will see it.
 command-alone = /{ $name } can't include attachments or be scheduled. If you send it as text, everyone in the room will see it.
 command-list = Available commands: { $names }
+command-hook-hint = { $name } · visible to everyone in the room
+command-hook-note = Everyone in the room will see this command. It will also be sent to { $host }.
 command-as-text = Send as text
 command-offline = Commands don't work offline. Try again when you reconnect.
 command-remind-usage = Include a time and a task, such as “/remind me in 2h to call Bob” or “/remind me tomorrow at 9:30 to call Bob”. Calendar dates and recurring reminders aren't supported.
@@ -232,3 +234,20 @@ resend-failed = { $method ->
     }
 later-unconfirmed = On hold after an office outage, because it may already have been sent or cancelled. If you confirm, it is sent at its scheduled time, or now if that time has passed.
 later-confirm = Confirm
+
+## Webhooks
+event-hook = { $kind ->
+        [hook_added] { $type ->
+                [HOOK_KIND_INCOMING] { $who } added the webhook { $name }, which can post in this room
+                [HOOK_KIND_OUTGOING] { $who } added the webhook { $name }, which sends this room's messages to { $host }
+                [HOOK_KIND_COMMAND] { $who } added the command /{ $command } ({ $name }), which is sent to { $host }
+               *[other] { $who } added the webhook { $name }
+            }
+        [hook_rotated] { $who } rotated the secret of the webhook { $name }
+        [hook_resumed] { $skipped ->
+                [yes] { $who } resumed the webhook { $name } and skipped its waiting messages
+               *[no] { $who } resumed the webhook { $name }
+            }
+        [hook_removed] { $who } revoked the webhook { $name }
+       *[other] { $who } changed the webhook { $name }
+    }

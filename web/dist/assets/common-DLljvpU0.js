@@ -1,1 +1,0 @@
-import{Sn as e}from"./common-BvGPDWI1.js";var t=t=>e(t).replace(/(^|[ -])\p{Ll}/gu,e=>e.toUpperCase());export{t};

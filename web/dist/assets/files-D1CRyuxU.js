@@ -1,1 +1,0 @@
-import{ei as e,ri as t}from"./common-BvGPDWI1.js";export{o as Files,t as Tray,n as add,r as addUploaded,c as copiesOf,i as restore,a as setAutoSend}from"./common-DqdWbPLF.js";await e(Object.assign({"./words/de.ftl":()=>t(()=>import(`./files-de-BKbgO6UJ.js`).then(e=>e.default),[]),"./words/en.ftl":()=>t(()=>import(`./files-en-CBOn5yUv.js`).then(e=>e.default),[])}));

@@ -1,1 +1,0 @@
-import{$r as e,Ea as t,F as n,Pt as r,Xr as i,Yn as a,Yr as o,Zr as s,_r as c,fa as l,ii as u,n as d,t as f}from"./common-BvGPDWI1.js";var p=r.peek().language,m=i(p?[p]:navigator.languages);await e(m),c(sessionStorage.getItem(`hansard.token`)??void 0),addEventListener(`click`,u),l(),f(),n(),t(a(d,{}),document.body),navigator.serviceWorker?.register(o(s())).catch(()=>void 0);
