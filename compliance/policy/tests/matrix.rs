@@ -6,10 +6,11 @@
 use std::fmt::Write;
 use std::path::Path;
 
+use hansard_domain::hook::{HookKind, HookSecret, NewHook};
 use hansard_domain::level::NEWEST;
 use hansard_domain::{
-    Action, Content, Facts, Interval, Kind, Member, PersonId, Refusal, Role, Room, RoomId, RoomSettings, RuleId,
-    Target, Visibility,
+    Action, Content, Facts, Interval, Kind, Member, PersonId, Refusal, RequestId, Role, Room, RoomId, RoomSettings,
+    RuleId, Target, Visibility,
 };
 use hansard_policy::decide;
 
@@ -65,6 +66,9 @@ fn actions() -> Vec<(&'static str, Action, Content, Facts<'static>)> {
     let invite = |role| Action::Invite { room: ROOM, person: OTHER, role };
     let (edit, redact) =
         (Action::EditMessage { room: ROOM, target: 5 }, Action::RedactMessage { room: ROOM, target: 5 });
+    let (secret, worker) = (HookSecret::Hash([4; 32]), RequestId::from_bytes([5; 16]));
+    let add_hook = Action::AddHook { room: ROOM, person: OTHER, secret, allow_mentions: false };
+    let new_hook = || NewHook { kind: HookKind::Incoming, command: String::new(), url: String::new() }.content();
     vec![
         ("send", Action::SendMessage { room: ROOM }, Content::text("x"), nothing),
         ("mark read", Action::MarkRead { room: ROOM, seq: 3 }, none(), nothing),
@@ -153,6 +157,31 @@ fn actions() -> Vec<(&'static str, Action, Content, Facts<'static>)> {
         ),
         ("cancel scheduled", Action::CancelScheduled { room: ROOM, seq: 5 }, none(), nothing),
         ("settle", Action::SettleScheduled { room: ROOM, person: OTHER, seq: 5, refusal: 0 }, none(), nothing),
+        ("add a webhook", add_hook, new_hook(), subject(Role::Member, true, false)),
+        ("add a webhook whose bot was removed", add_hook, new_hook(), subject(Role::Member, false, true)),
+        ("rotate a webhook", Action::RotateHook { room: ROOM, person: OTHER, secret }, none(), nothing),
+        ("resume a webhook", Action::ResumeHook { room: ROOM, person: OTHER, skip: false }, none(), nothing),
+        ("revoke a webhook", Action::RevokeHook { room: ROOM, person: OTHER }, none(), nothing),
+        (
+            "claim a webhook",
+            Action::ClaimHook { room: ROOM, person: OTHER, worker, after: 5, through: 9, policy: 0 },
+            none(),
+            nothing,
+        ),
+        (
+            "settle a webhook",
+            Action::SettleHook {
+                room: ROOM,
+                person: OTHER,
+                worker,
+                delivered: 9,
+                failure: None,
+                status: 0,
+                retry_after_ms: 0,
+            },
+            none(),
+            nothing,
+        ),
     ]
 }
 

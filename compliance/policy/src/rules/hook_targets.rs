@@ -55,11 +55,15 @@ fn target(draft: &Draft, entry: &Entry) -> Result<HookTarget, TextError> {
     }
     let network =
         |text: &Name| text.get_ref().parse::<Network>().map_err(|error| draft.invalid_name(text, &error.to_string()));
-    let networks = match &host {
-        // An operator who lists an address means it to be reachable, whether or not it is public.
-        HostPattern::Exact(Host::Address(address)) if entry.networks.is_empty() => vec![Network::single(*address)],
-        _ => entry.networks.iter().map(network).collect::<Result<_, _>>()?,
-    };
+    let mut networks: Vec<Network> = entry.networks.iter().map(network).collect::<Result<_, _>>()?;
+    // An operator who lists an address means it to be reachable, whether or not it is public.
+    if let HostPattern::Exact(Host::Address(address)) = &host {
+        if networks.is_empty() {
+            networks.push(Network::single(*address));
+        } else if !networks.iter().any(|network| network.contains(*address)) {
+            return Err(draft.invalid_name(&entry.host, "this address is not in `networks`; omit that key"));
+        }
+    }
     Ok(HookTarget { host, port: port.transpose()?, networks, allow_http: entry.allow_http, internal: entry.internal })
 }
 
@@ -117,6 +121,7 @@ host = "example.org"
             ("example.org", "https://example.org/secret", 12, "host", "without a scheme, port or path"),
             ("example.org", "*", 12, "host", "*.example.com"),
             ("example.org", "[2001:db8:0::1]", 12, "host", "the same host and port"),
+            ("*.Corp.example.com", "192.0.2.1", 2, "host", "not in `networks`"),
             ("8080", "0", 3, "port", "1 to 65535"),
             ("8080", "65536", 3, "port", "1 to 65535"),
             ("10.0.0.0/8", "10.1.2.3/8", 4, "networks", "write 10.0.0.0/8"),
