@@ -24,6 +24,8 @@ from dev import TIMEOUT_SECONDS, Dev, Json, Refused
 
 GUEST = "guest"
 MEETING_HOST = "meet.example.com"
+# The target of slash commands. The cluster runs no webhook worker, so it is never contacted.
+HOOK_HOST = "receiver.example.com"
 VIRUS = "infected"
 FORMATS = ("jsonl", "eml", "html", "rsmf")
 
@@ -67,11 +69,18 @@ def decoded(path: pathlib.Path) -> bytes:
     return b"\n".join(parts)
 
 
+def slack_refusal(action: str, status: int, word: str, detail: str) -> Refused:
+    """Converts one of Slack's error words. They do not say which rule refused a message, so tests need a control."""
+    reason = "CONTENT_REFUSED" if word in ("action_prohibited", "restricted_action") else word.upper()
+    return Refused(action, status, {"message": detail, "details": [{"reason": reason}]})
+
+
 class Cluster(Dev):
     def __init__(self, hansard: pathlib.Path, data: pathlib.Path, scanner_port: int) -> None:
         super().__init__(hansard, data)
         self.options = (
             *("--nodes=1", "--routers=1", "--shards=2", "--no-push", f"--scanner=clamd://127.0.0.1:{scanner_port}"),
+            "--no-webhooks",
             f'--router-setting=call_link_hosts = ["{MEETING_HOST}"]',
             "--router-setting=call_with_outsiders = true",
         )
@@ -139,6 +148,29 @@ class Cluster(Dev):
                 pass
             exchange({"hello": {"token": self.token(caller)}}, "welcome")
             exchange({"send": send | {"requestId": self.request_id()}}, "ack")
+
+    def post_to_hook(self, path: str, body: Json) -> None:
+        """Posts to an incoming webhook, and retries with one delivery id until the outcome is known."""
+        headers = {"idempotency-key": self.request_id()}
+
+        def is_posted() -> bool:
+            status, response_headers, word = self.http("POST", self.address, path, json.dumps(body).encode(), headers)
+            detail = response_headers.get("hansard-detail", "")
+            if status in (429, 503):
+                return False
+            if status != 200 or detail:
+                raise slack_refusal("webhook", status, "held_for_review" if status == 200 else word.decode(), detail)
+            return True
+
+        wait("a webhook's response", is_posted)
+
+    def call_slack_api(self, caller: str, method: str, **body: Any) -> None:
+        address, headers = self._access(caller)
+        status, response = self.request(
+            "POST", address, f"/api/{method}", body, headers | {"idempotency-key": self.request_id()}
+        )
+        if not response["ok"]:
+            raise slack_refusal(f"{method} by {caller}", status, response["error"], str(response))
 
     def settle(self) -> None:
         self.command("dev", "wait", "--data", self.data)

@@ -2,6 +2,7 @@
 
 import base64
 import enum
+import hashlib
 import random
 import string
 import struct
@@ -10,7 +11,7 @@ from collections.abc import Callable
 from dataclasses import dataclass
 from typing import Any
 
-from cluster import MEETING_HOST, Cluster, Json, Refused, wait
+from cluster import HOOK_HOST, MEETING_HOST, Cluster, Json, Refused, wait
 
 # A user whom no rule separates from any author, and who also approves contacts.
 COLLEAGUE = "colleague"
@@ -67,11 +68,22 @@ class Sample:
     def in_room(self, method: str, **body: Any) -> str:
         return self.call(method, room=self.open_room(), **body)["commit"]["seq"]
 
+    def leave_room(self) -> str:
+        """Takes the author and any webhook's bot out of the room. The webhook itself stays listed."""
+        if self.bot:
+            self.in_room("RemoveMember", person=self.bot)
+        return self.in_room("LeaveRoom")
+
+    def writer(self) -> str:
+        """Returns the id of the account whose erasure covers the value."""
+        return self.bot if self.driver.is_posted_by_bot else self.cluster.id(self.author)
+
     def is_visible_to(self, reader: str) -> bool:
         """Tries the reads that could return the value to a user."""
         people = [self.cluster.id(self.author), *filter(None, [self.bot])]
         if self.room:
-            reads = {name: {"room": self.room} for name in ("GetRoom", "ListHistory", "ListFiles")}
+            reads = {name: {"room": self.room} for name in ("GetRoom", "ListHistory", "ListFiles", "ListHooks")}
+            reads["GetPeople"] = {"ids": people}
             reads["ListRooms"] = {"filter": "ROOM_FILTER_PUBLIC", "pageSize": 1000}
         else:
             reads = {
@@ -100,6 +112,8 @@ class Driver:
     medium: Medium = Medium.TEXT
     # Whether an external user who may contact the author gets the value.
     reaches_guests: bool = True
+    # Whether the value is a message of the author's bot, which is erased separately from the author.
+    is_posted_by_bot: bool = False
 
 
 def in_room(method: str, name: str) -> Step:
@@ -216,6 +230,43 @@ def rename_bot(sample: Sample, text: str) -> None:
     sample.cluster.call(sample.bot, "SetProfile", name=text)
 
 
+def create_hook(sample: Sample, **fields: str) -> None:
+    sample.bot = sample.call("CreateHook", room=sample.open_room(), **fields)["hook"]["id"]
+
+
+def create_incoming_hook(sample: Sample, name: str) -> str:
+    """Returns the new webhook's path."""
+    secret = random.randbytes(32)
+    digest = base64.b64encode(hashlib.sha256(secret).digest()).decode()
+    create_hook(sample, kind="HOOK_KIND_INCOMING", name=name, secretHash=digest)
+    return f"/hooks/{sample.room}{secret.hex()}"
+
+
+def create_command(sample: Sample, text: str) -> None:
+    secret, url = base64.b64encode(random.randbytes(32)).decode(), f"https://{HOOK_HOST}/"
+    create_hook(sample, kind="HOOK_KIND_COMMAND", name="command", command=text, url=url, signingSecret=secret)
+
+
+def revoke_hook(sample: Sample, _: str) -> None:
+    sample.call("RevokeHook", room=sample.room, hook=sample.bot)
+
+
+def hook_body(name: str) -> Driver:
+    def write(sample: Sample, text: str) -> None:
+        sample.cluster.post_to_hook(create_incoming_hook(sample, "alerts"), {"text": "hello", name: text})
+
+    return Driver(write, is_posted_by_bot=True)
+
+
+def slack_post(sample: Sample, text: str) -> None:
+    sample.cluster.call_slack_api(sample.author, "chat.postMessage", channel=sample.open_room(), text=text)
+
+
+def slack_update(sample: Sample, text: str) -> None:
+    timestamp = f"{send(sample, 'hello')}.000000"
+    sample.cluster.call_slack_api(sample.author, "chat.update", channel=sample.room, ts=timestamp, text=text)
+
+
 def contact_request(name: str) -> Driver:
     def write(sample: Sample, text: str) -> None:
         sample.call("AskContact", **{"name": unique(), "reason": "business", name: text})
@@ -254,6 +305,12 @@ DRIVERS = {
     "CreateCustomGroupRequest.name": Driver(create_group, rename_group, reaches_guests=False),
     "RenameCustomGroupRequest.name": Driver(rename_group, rename_group, reaches_guests=False),
     "CreateBotRequest.name": Driver(create_bot, rename_bot),
+    "CreateHookRequest.name": Driver(create_incoming_hook, rename_bot),
+    "CreateHookRequest.command": Driver(create_command, revoke_hook),
+    "/hooks.text": hook_body("text"),
+    "/hooks.username": hook_body("username"),
+    "/api/chat.postMessage.text": Driver(slack_post),
+    "/api/chat.update.text": Driver(slack_update),
     "AskContactRequest.name": contact_request("name"),
     "AskContactRequest.reason": contact_request("reason"),
 }

@@ -18,7 +18,7 @@ from collections.abc import Callable
 from typing import Any
 
 import fields
-from cluster import FORMATS, GUEST, TIMEOUT_SECONDS, VIRUS, Cluster, Export, Json, Refused, Scanner, wait
+from cluster import FORMATS, GUEST, HOOK_HOST, TIMEOUT_SECONDS, VIRUS, Cluster, Export, Json, Refused, Scanner, wait
 from drivers import COLLEAGUE, DRIVERS, TRADER, Medium, Sample, unique
 from forget import BotOwner, withhold_room
 from identifiers import AccountNames, check_mentions
@@ -142,7 +142,7 @@ class Matrix:
         segments["staff"] = [cluster.id(COLLEAGUE), cluster.id("bob"), *self.ids("staff")]
         guest = cluster.id(GUEST)
         tables = "".join(f"segments.{name}.people = {json.dumps(ids)}\n" for name, ids in segments.items())
-        self.approve("ProposePolicy", text=POLICY + tables)
+        self.approve("ProposePolicy", text=f'{POLICY}{tables}webhook_targets = [{{ host = "{HOOK_HOST}" }}]')
         cluster.call(OFFICER, "SetPersonZone", person=guest, zone="ZONE_OUTSIDE")
         cluster.call(OFFICER, "SaveCase", number=AUDIT_ACCESS["case"], title="Governance matrix")
         ends = (datetime.datetime.now(datetime.UTC) + datetime.timedelta(days=1)).isoformat()
@@ -217,7 +217,7 @@ class Matrix:
     def forget(self, sample: Sample) -> bool:
         """Whether `audit forget` reports that it erased everything."""
         try:
-            self.cluster.command("audit", "forget", self.cluster.id(sample.author), "--ground=GDPR 17", caller=OFFICER)
+            self.cluster.command("audit", "forget", sample.writer(), "--ground=GDPR 17", caller=OFFICER)
         except Refused as refused:
             if not str(refused).startswith("hansard audit forget: 3 "):
                 raise
@@ -247,6 +247,12 @@ class Matrix:
         for guard in ERASURES:
             self.expect_searchable(guard)
         self.expect("erasure", self.forget, "`audit forget` reports that it kept content")
+        # Both samples of a field have the same author, but each webhook has its own bot.
+        self.expect(
+            "erasure after replacement",
+            lambda sample: not sample.driver.is_posted_by_bot or self.forget(sample),
+            "`audit forget` reports that it kept content",
+        )
         self.expect("legal hold", lambda sample: not self.forget(sample), "`audit forget` does not report the hold")
         self.wait_for_index()
         export = self.export(ALL_FORMATS)
@@ -269,7 +275,7 @@ class Matrix:
 
         self.separated("barrier", TRADER)
         # Without its author, a room opens to the other side. A new policy version makes nodes notice that at once.
-        self.expect("barrier", lambda sample: not sample.room or sample.in_room("LeaveRoom"), "the author cannot leave")
+        self.expect("barrier", lambda sample: not sample.room or sample.leave_room(), "the author cannot leave")
         self.approve("ProposePolicy", text=self.cluster.call(OFFICER, "GetPolicy")["text"].replace("Barrier", "New"))
         for room in [sample.room for (guard, _), sample in self.samples.items() if guard == "barrier" and sample.room]:
             wait("a room to open", lambda room=room: "room" in self.cluster.attempt(TRADER, "GetRoom", room=room))

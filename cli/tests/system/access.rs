@@ -7,7 +7,7 @@ use serde_json::json;
 
 use crate::{
     caller::{Caller, METHODS, in_days},
-    harness::{Cluster, ExtraRouter, eventually, request_id},
+    harness::{Cluster, ExtraRouter, Hook, Receiver, eventually, request_id},
     policy::{BARRIER_POLICY, activate_policy, provision_groups},
 };
 
@@ -90,6 +90,11 @@ const CALLS: &[(&str, &str)] = &[
     ("ClusterService/GetCheckpoints", r#"{}"#),
     ("ClusterService/MeasureFiles", r#"{}"#),
     ("ClusterService/GetBacklog", r#"{}"#),
+    ("HookService/CreateHook", r#"{"room":"ROOM","kind":"HOOK_KIND_INCOMING","name":"x","secretHash":"HASH"}"#),
+    ("HookService/ListHooks", r#"{"room":"ROOM"}"#),
+    ("HookService/RotateHook", r#"{"room":"ROOM","hook":"WEBHOOK","signingSecret":"HASH"}"#),
+    ("HookService/ResumeHook", r#"{"room":"ROOM","hook":"WEBHOOK","skip":true}"#),
+    ("HookService/RevokeHook", r#"{"room":"ROOM","hook":"WEBHOOK"}"#),
     ("MessageService/SendMessage", r#"{"room":"ROOM","text":"x"}"#),
     ("MessageService/EditMessage", r#"{"room":"ROOM","targetSeq":"SEQ","text":"x"}"#),
     ("MessageService/RedactMessage", r#"{"room":"ROOM","targetSeq":"SEQ"}"#),
@@ -192,7 +197,7 @@ const CALLS: &[(&str, &str)] = &[
 
 /// Each secret's label, and the marker word that reveals it in a response. The `later` secrets were added after some
 /// users had left.
-const SECRETS: [(&str, &str); 10] = [
+const SECRETS: [(&str, &str); 12] = [
     ("name", "heron"),
     ("text", "falcon"),
     ("reply", "plover"),
@@ -203,6 +208,8 @@ const SECRETS: [(&str, &str); 10] = [
     ("later-topic", "puffin"),
     ("later-name", "egret"),
     ("scheduled", "avocet"),
+    ("later-command", "gannet"),
+    ("webhook-url", "fulmar"),
 ];
 
 /// The secrets that each kind of user learns from each method. Users who are not listed learn nothing: a stranger, a
@@ -210,13 +217,14 @@ const SECRETS: [(&str, &str); 10] = [
 /// names the room although the request did not.
 const MATRIX: &str = "\
 member, ListNotifications: id later-text
-member, ListHistory: text reply later-text later-reply later-edit later-reaction later-topic later-name
+member, ListHooks: later-command
+member, ListHistory: text reply later-text later-reply later-edit later-reaction later-topic later-name later-command
 member, SyncRooms: id later-topic later-name
 member, ListThread: text reply later-reply later-reaction
 member, ListPins: text
 member, ListMentions: id later-text
 member, ListSaved: id text
-member, ReadAsOf: text reply later-text later-reply later-edit later-reaction later-topic later-name
+member, ReadAsOf: text reply later-text later-reply later-edit later-reaction later-topic later-name later-command
 member, ListReactions: later-reaction
 member, ListInbox: id later-text later-reply
 member, ListUnacknowledged: id text
@@ -224,6 +232,7 @@ member, ListFollowedThreads: id text later-reply
 member, GetRoom: later-topic later-name
 member, ListRooms: id later-topic later-name
 member, SearchMessages: id text reply later-text later-reply later-edit
+ex-employee's bot, ListHooks: later-command
 ex-employee's bot, SyncRooms: id later-name
 ex-employee's bot, GetRoom: later-name
 ex-employee's bot, ListRooms: id later-name
@@ -245,6 +254,7 @@ struct Placeholders {
     seq: String,
     bob: String,
     ann: String,
+    hook: String,
 }
 
 /// Calls a method, and returns the status and the whole response as text.
@@ -256,6 +266,7 @@ fn call_method(caller: &Caller, (method, request): (&str, &str), placeholders: &
         ("ITEM", format!("{}.1", placeholders.room)),
         ("BOB", placeholders.bob.clone()),
         ("ANN", placeholders.ann.clone()),
+        ("WEBHOOK", placeholders.hook.clone()),
         ("LOOK", r#"{"case":"x","reason":"x"}"#.to_owned()),
         ("SOON", in_days(1)),
         ("TODAY", in_days(0)),
@@ -299,7 +310,8 @@ async fn every_method_reveals_only_what_the_access_matrix_allows() {
         ["alice", "ann", "bob", "carl", "dora", "eli", "sam", "gil", "sue", "lea"]
             .map(|name| Caller::new(&cluster, name));
     let [bobs_bot, leas_bot] = ["bob", "lea"].map(|owner| Caller::bot(&cluster, owner));
-    activate_policy(&cluster, BARRIER_POLICY);
+    let receiver = Receiver::start();
+    activate_policy(&cluster, &format!("{BARRIER_POLICY}{}", receiver.target(true)));
     alice.ok("AccountService/SetPersonZone", json!({"person": gil.id, "zone": "ZONE_OUTSIDE"}));
     let dmz = ExtraRouter::start(&cluster, &["--zone", "dmz"]);
     gil.router = dmz.router.clone();
@@ -329,6 +341,8 @@ async fn every_method_reveals_only_what_the_access_matrix_allows() {
     ann.ok("MessageService/EditMessage", json!({"room": room, "targetSeq": edited, "text": "bird merlin"}));
     ann.ok("RoomService/SetRoomTopic", json!({"room": room, "topic": "puffin"}));
     ann.ok("RoomService/RenameRoom", json!({"room": room, "name": "egret"}));
+    let url = format!("{}/fulmar", receiver.url());
+    let hook = Hook::create(&cluster, "ann", &room, "Deploy", &["--url", &url, "--command", "gannet"]).id;
     reply("bird curlew");
     ann.ok("MessageService/SendMessage", json!({"room": room, "text": "bird kestrel", "mentionAll": true}));
     eventually("the last message is indexed", || {
@@ -336,8 +350,17 @@ async fn every_method_reveals_only_what_the_access_matrix_allows() {
     })
     .await;
 
-    let nowhere = Placeholders { room: request_id(), seq: seq.clone(), bob: bob.id.clone(), ann: ann.id.clone() };
-    let here = Placeholders { room, seq, bob: bob.id.clone(), ann: ann.id.clone() };
+    let nowhere = Placeholders {
+        room: request_id(),
+        seq: seq.clone(),
+        bob: bob.id.clone(),
+        ann: ann.id.clone(),
+        hook: hook.clone(),
+    };
+    let here = Placeholders { room, seq, bob: bob.id.clone(), ann: ann.id.clone(), hook };
+    let list_hooks = || ann.ok("HookService/ListHooks", json!({"room": here.room}));
+    let hooks = list_hooks();
+    assert!(hooks.to_string().contains("fulmar"), "the creator sees the URL: {hooks}");
     let mut matrix = String::new();
     for (name, caller, relationship) in [
         ("member", &bob, Relationship::Inside),
@@ -366,4 +389,13 @@ async fn every_method_reveals_only_what_the_access_matrix_allows() {
         }
     }
     assert!(matrix == MATRIX, "the access matrix differs:\n{matrix}");
+
+    for caller in [&bob, &alice] {
+        for &call in CALLS.iter().filter(|(method, _)| method.starts_with("HookService/") && !is_read_only(method)) {
+            let response = call_method(caller, call, &here);
+            assert!(response.starts_with('4'), "only owners can call {}: {response}", call.0);
+        }
+    }
+    assert!(!ann.history_contains(&here.room, "hook_rotated") && !ann.history_contains(&here.room, "hook_resumed"));
+    assert_eq!(list_hooks(), hooks, "no other user has changed the room's webhooks");
 }
