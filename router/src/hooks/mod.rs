@@ -127,7 +127,7 @@ async fn destination(
     Ok((hook.room, sender.thread(hook.room, thread).await?))
 }
 
-/// Posts a message. If a content rule stops it, the readers get a notice instead, because nobody watches a webhook's
+/// Posts a message. If a content rule stops it, the readers get a notice instead, because no user reads a webhook's
 /// responses. A rule that asks for confirmation counts as a refusal: no user has seen its warning.
 async fn post(
     sender: &Sender<'_>,

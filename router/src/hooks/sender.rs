@@ -71,7 +71,9 @@ impl Sender<'_> {
         if !ids.is_empty() {
             let request = v1::GetPeopleRequest { ids: ids.clone() };
             if let Ok(Ok(found)) = timeout(NAMES_TIMEOUT, self.call(&request)).await {
-                let names = People(found.people.into_iter().map(|person| (person.id, person.name)).collect());
+                let names = People(
+                    found.people.iter().map(|person| (person.id.clone(), display_name(person).to_owned())).collect(),
+                );
                 message = parse(body, dialect, Some(&names))?;
             }
         }
@@ -170,6 +172,11 @@ pub(crate) fn seq_of(ts: &str) -> Option<u64> {
     seq.parse().ok().filter(|seq| *seq > 0 && fraction.bytes().all(|digit| digit == b'0'))
 }
 
+/// Returns a user's name. A user who has only ever presented a token has none, and is shown by their subject.
+pub(crate) fn display_name(person: &v1::Person) -> &str {
+    [&person.name, &person.user_name].into_iter().find(|name| !name.is_empty()).unwrap_or(&person.subject)
+}
+
 pub(super) fn no_text() -> Status {
     refuse::frame(reason::TEXT_EMPTY, hansard_slack::Error::Empty.to_string())
 }
@@ -193,7 +200,7 @@ struct People(HashMap<String, String>);
 
 impl Names for People {
     fn user(&self, id: &str) -> Option<String> {
-        self.0.get(&canonical_id(id)?).filter(|name| !name.is_empty()).cloned()
+        self.0.get(&canonical_id(id)?).cloned()
     }
 
     fn channel(&self, _: &str) -> Option<String> {

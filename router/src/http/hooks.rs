@@ -52,7 +52,7 @@ pub(super) async fn handle(
         Ok(Accepted::Held) => ("held_for_review", text(StatusCode::OK, "ok", "the message is held for review")),
         Err(why) => {
             let (code, word) = slack_errors::of_webhook(&why);
-            let mut response = text(code, word, &why.message);
+            let mut response = text(code, word, slack_errors::detail(&why));
             slack_errors::add_retry_after(response.headers_mut(), code, &why);
             (word, response)
         }

@@ -29,7 +29,7 @@ use super::hooks::{delivery_id, read_body};
 use super::slack_errors;
 use crate::admission;
 use crate::edge::Edge;
-use crate::hooks::sender::{Dialect, Sender, seq_of, ts_of};
+use crate::hooks::sender::{Dialect, Sender, display_name, seq_of, ts_of};
 
 pub(super) const PATH: &str = "/api/{method}";
 /// The maximum number of pages of the caller's rooms that are searched for a name.
@@ -75,7 +75,8 @@ fn refused(method: Option<Method>, why: &Status) -> (&'static str, Response) {
     if method == Some(Method::Update) && status::refusal_of(why) == Some(Refusal::NotAllowed) {
         word = "cant_update_message";
     }
-    let value = json!({ "ok": false, "error": word, "response_metadata": { "messages": [why.message] } });
+    let detail = slack_errors::detail(why);
+    let value = json!({ "ok": false, "error": word, "response_metadata": { "messages": [detail] } });
     let mut response = response::json(code, value.to_string());
     slack_errors::add_retry_after(response.headers_mut(), code, why);
     (word, response)
@@ -183,7 +184,7 @@ async fn auth_test(sender: &Sender<'_>, origin: &str) -> Result<Value, Status> {
         "url": format!("{origin}/"),
         "team": "Hansard",
         "team_id": cluster.to_string(),
-        "user": person.name,
+        "user": display_name(&person),
         "user_id": person.id,
     });
     if person.bot {

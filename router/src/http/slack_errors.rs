@@ -53,6 +53,15 @@ pub(super) fn of_api(why: &Status) -> (StatusCode, &'static str) {
     (StatusCode::OK, word)
 }
 
+/// Returns the explanation that accompanies an error word.
+pub(super) fn detail(why: &Status) -> &str {
+    match status::refusal_of(why) {
+        // The usual text advises setting a field that these senders do not have.
+        Some(Refusal::Confirm) => "a content rule requires a user to confirm this text: remove the restricted content",
+        _ => &why.message,
+    }
+}
+
 /// Only a flood gets 429, after which Alertmanager and others give up. They retry after 503.
 fn common(why: &Status, rate_limited: &'static str) -> Option<(StatusCode, &'static str)> {
     let is_temporary = status::is_unknown_outcome(why)
