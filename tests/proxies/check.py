@@ -6,6 +6,7 @@
 import argparse
 import base64
 import contextlib
+import hashlib
 import http.client
 import json
 import os
@@ -18,6 +19,7 @@ import sys
 import tempfile
 import time
 from collections.abc import Iterator
+from http.client import HTTPMessage
 
 import recipes
 
@@ -28,6 +30,9 @@ USER = "bob"
 # Both sizes exceed nginx's default limit of 1 MiB for a request body.
 UPLOAD_BYTES = 32 << 20
 SESSION_LINES = ["x" * 16_000] * 80
+HOOK_BYTES = 1 << 20
+# More than the wrong passwords that an account may have.
+GUESSES = 12
 # Longer than nginx's default timeouts of 60 s.
 IDLE_SECONDS = 75
 
@@ -46,6 +51,9 @@ class Cluster(Dev):
     def wait_until_released(self, path: str, headers: dict[str, str]) -> None:
         self._wait_until("the file is released", lambda: self.http("HEAD", self.address, path, None, headers)[0] == 200)
 
+    def wait_until_logged(self, client: "Client", text: str) -> None:
+        self._wait_until("the proxy logs the request", lambda: text in client.logs())
+
 
 class Client:
     """A user who reaches the cluster only through the proxy."""
@@ -58,14 +66,24 @@ class Client:
 
     def http(
         self, status: int, method: str, path: str, headers: dict[str, str], body: bytes | None = None
-    ) -> tuple[http.client.HTTPMessage, bytes]:
-        connection = http.client.HTTPSConnection("localhost", self.port, timeout=TIMEOUT_SECONDS, context=self.tls)
+    ) -> tuple[HTTPMessage, bytes]:
+        found, response_headers, content = self.request(method, path, headers, body)
+        assert found == status, f"{method} {path}: {found} {content[:300]!r}"
+        return response_headers, content
+
+    def request(
+        self, method: str, path: str, headers: dict[str, str], body: bytes | None, source: str = "127.0.0.1"
+    ) -> tuple[int, HTTPMessage, bytes]:
+        connection = http.client.HTTPSConnection(
+            "localhost", self.port, timeout=TIMEOUT_SECONDS, source_address=(source, 0), context=self.tls
+        )
         with contextlib.closing(connection):
             connection.request(method, path, body, headers)
             response = connection.getresponse()
-            content = response.read()
-        assert response.status == status, f"{method} {path}: {response.status} {content[:300]!r}"
-        return response.headers, content
+            return response.status, response.headers, response.read()
+
+    def logs(self) -> str:
+        return "".join(log.read_text() for log in self.certificate.parent.glob("*.log"))
 
     @contextlib.contextmanager
     def start(self, *arguments: str | pathlib.Path) -> Iterator[subprocess.Popen[str]]:
@@ -179,9 +197,48 @@ def large_file_is_transferred_and_its_key_is_not_logged(client: Client, room: st
     file = client.certificate.with_name("upload")
     file.write_bytes(content[: 3 << 20])
     client.run("send", room, "--file", file)
-    logs = "".join(log.read_text() for log in file.parent.glob("*.log"))
+    logs = client.logs()
     assert download in logs, "the proxy logs requests"
     assert upload.rsplit(".", 1)[1] not in logs, "the proxy logs the file's key"
+
+
+def webhook_takes_a_large_body_and_its_secret_is_not_logged(client: Client, room: str) -> None:
+    secret = os.urandom(32)
+    digest = base64.b64encode(hashlib.sha256(secret).digest()).decode()
+    hook = {"room": room, "kind": "HOOK_KIND_INCOMING", "name": "Alerts", "secretHash": digest}
+    create = json.dumps({"requestId": client.cluster.request_id()} | hook).encode()
+    client.http(200, "POST", "/v1/call/HookService/CreateHook", client.bearer, create)
+    path = f"/hooks/{room}{secret.hex()}"
+    body = json.dumps({"text": "firing"}).encode().ljust(HOOK_BYTES)
+    assert client.http(200, "POST", path, {}, body)[1] == b"ok"
+    client.http(413, "POST", path, {}, body + b" ")
+    client.http(404, "POST", path.replace("/hooks/", "/hooks/responses/"), {}, b"{}")
+    # A proxy may write a log line after its response, so wait for that of a later request.
+    marker = f"/after-{room}"
+    client.http(200, "GET", f"/?{marker}", {})
+    client.cluster.wait_until_logged(client, marker)
+    assert secret.hex() not in client.logs(), "the proxy logs the webhook's secret"
+
+
+def wrong_passwords_count_against_the_real_client_address(client: Client, room: str) -> None:
+    secret, name, password = os.urandom(32), f"user-{room}", "a sentence to remember"
+    digest = base64.b64encode(hashlib.sha256(secret).digest()).decode()
+    invitation = json.dumps({"requestId": client.cluster.request_id(), "secretHash": digest}).encode()
+    operator = {"authorization": f"Bearer {client.cluster.token('alice')}"}
+    client.http(200, "POST", "/v1/call/AccountService/CreateInvitation", operator, invitation)
+    own = {"origin": client.origin}
+    link = {"authorization": f"Bearer hansard_{base64.urlsafe_b64encode(secret).decode().rstrip('=')}"}
+    account = json.dumps({"user_name": name, "name": "Priya", "password": password}).encode()
+    client.http(204, "POST", "/v1/invitation", own | link, account)
+
+    def sign_in(source: str, given: str) -> int:
+        # Every request claims to come from the user's usual address.
+        headers, body = own | {"x-forwarded-for": "127.0.0.2"}, json.dumps({"name": name, "password": given}).encode()
+        return client.request("POST", "/v1/sign-in/password", headers, body, source)[0]
+
+    assert sign_in("127.0.0.2", password) == 204
+    assert any(sign_in("127.0.0.3", "a wrong guess") == 429 for _ in range(GUESSES))
+    assert sign_in("127.0.0.2", password) == 204, "another client's guesses block the user"
 
 
 def idle_sessions_stay_open(client: Client, room: str) -> None:
@@ -217,6 +274,8 @@ def main() -> None:
         websocket_sends_and_is_offered_only_the_proxy,
         grpc_session_has_no_size_limit,
         large_file_is_transferred_and_its_key_is_not_logged,
+        webhook_takes_a_large_body_and_its_secret_is_not_logged,
+        wrong_passwords_count_against_the_real_client_address,
         *([idle_sessions_stay_open] if args.idle else []),
     ]
     # A bound socket that does not listen keeps the port from being assigned to another process.

@@ -38,6 +38,7 @@ def create_certificate(folder: pathlib.Path) -> None:
 def router_options(port: int) -> list[str]:
     """Returns the recipe's router settings as options of `hansard dev`."""
     text = (RECIPES / "router.toml").read_text().replace("chat.example.com", f"localhost:{port}")
+    text = text.replace("10.0.0.10", "127.0.0.1")
     return [f"--router-setting={line}" for line in text.splitlines() if not line.startswith("#")]
 
 

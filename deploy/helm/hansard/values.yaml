@@ -59,7 +59,7 @@ routers:
   extraVolumeMounts: []
   egress: []
 
-# Scheduling and extra egress rules for all workers: backups, files, virus scanning, search and notifications.
+# Scheduling and extra egress rules for all workers: backups, files, virus scanning, search, notifications and webhooks.
 # Each worker's `parts` divides its work among that many pods. See docs/operate/worker-parts.md.
 workers:
   # The workers' site. Required if their certificate names an office.
@@ -70,7 +70,8 @@ workers:
   egress: []
 
 # Serves all clients at one host name through the Gateway API. An empty host disables it. With a gateway or an ingress,
-# routers serve plaintext, and accept clients only from `ingressNamespace`. See docs/operate/kubernetes-ingress.md.
+# routers serve plaintext, and accept clients only from `ingressNamespace`. Set HANSARD_TRUSTED_PROXIES in
+# `routers.settings` to the network of its pods. See docs/operate/kubernetes-ingress.md.
 gateway:
   host: ""
   className: ""
@@ -127,6 +128,12 @@ digest:
 # Push notifications. To enable them, add settings of `hansard worker push`, at least HANSARD_CONTACT. Put vapid.key,
 # and HANSARD_PROXY if you use a proxy, in the Secret hansard-push-keys.
 push:
+  settings: {}
+  parts: 1
+
+# Outgoing webhooks and slash commands. To enable them, add settings of `hansard worker webhooks`, at least
+# HANSARD_PUBLIC_URL. Put HANSARD_PROXY, if you use a proxy, in the Secret hansard-webhooks-keys.
+webhooks:
   settings: {}
   parts: 1
 

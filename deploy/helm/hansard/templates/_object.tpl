@@ -14,7 +14,7 @@
     {{- $_ := set $spec.template.metadata.annotations "checksum/settings" (include "hansard.settings" (list $root $part) | sha256sum) }}
   {{- end }}
   {{- /* A worker reads its ConfigMap only at startup, so a change of its values must replace its pod. */}}
-  {{- with get (dict "hansard-files" $values.antivirus "hansard-scan" $values.antivirus "hansard-digest" $values.digest "hansard-push" $values.push) $name }}
+  {{- with get (dict "hansard-files" $values.antivirus "hansard-scan" $values.antivirus "hansard-digest" $values.digest "hansard-push" $values.push "hansard-webhooks" $values.webhooks) $name }}
     {{- $_ := merge $spec.template.metadata (dict "annotations" (dict "checksum/settings" (toJson . | sha256sum))) }}
   {{- end }}
   {{- include "hansard.pod" (list $root $part $spec.template.spec) }}
@@ -37,7 +37,7 @@
 {{- else if eq $kind "HTTPRoute" }}
   {{- $_ := set $spec "hostnames" (list $values.gateway.host) }}
 {{- else if eq $kind "Ingress" }}
-  {{- $host := eq $name "hansard" | ternary $values.ingress.host ($values.ingress.grpcHost | default (printf "grpc.%s" $values.ingress.host)) }}
+  {{- $host := ne $name "hansard-grpc" | ternary $values.ingress.host ($values.ingress.grpcHost | default (printf "grpc.%s" $values.ingress.host)) }}
   {{- $_ := set $object.metadata "annotations" (merge (deepCopy $values.ingress.annotations) $object.metadata.annotations) }}
   {{- $_ := set $spec "ingressClassName" (required "ingress.className is required: set it to an IngressClass in your cluster" $values.ingress.className) }}
   {{- $_ := set (first $spec.rules) "host" $host }}{{ $_ := set (first $spec.tls) "hosts" (list $host) }}
@@ -103,7 +103,7 @@
 {{- else if eq $name "hansard-scan" }}{{ $_ := set $object.data "HANSARD_FILES" $values.antivirus.files }}
   {{- with $values.antivirus.siteFiles }}{{ $_ := set $object.data "HANSARD_SITE_FILES" (join "," .) }}{{ end }}
   {{- if $object.data.HANSARD_SCANNER }}{{ $_ := set $object.data "HANSARD_SCANNER" $values.antivirus.scanner }}{{ end }}
-{{- else if has $name (list "hansard-digest" "hansard-push") }}
+{{- else if has $name (list "hansard-digest" "hansard-push" "hansard-webhooks") }}
   {{- $settings := dict "HANSARD_NODES" $object.data.HANSARD_NODES }}
   {{- range $key, $value := (index $values (trimPrefix "hansard-" $name)).settings }}{{ $_ := set $settings $key (include "hansard.text" $value) }}{{ end }}
   {{- $_ := set $object "data" $settings }}
