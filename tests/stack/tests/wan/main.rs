@@ -102,6 +102,7 @@ impl World {
                 tls: None,
                 client_tls: None,
                 allow_plaintext: false,
+                trusted_proxies: Vec::new(),
                 jwks: jwks.display().to_string(),
                 jwks_ca: None,
                 issuer: ISSUER.to_owned(),
