@@ -82,7 +82,8 @@ pub(super) async fn read_body(headers: &HeaderMap, body: Body) -> Result<Vec<u8>
     if headers.contains_key(EXPECT) && body.size_hint().lower() > HOOK_BODY_BYTES as u64 {
         return Err(body::too_large(HOOK_BODY_BYTES));
     }
-    body::read_within(body, HOOK_BODY_BYTES, HOOK_BODY_TIMEOUT).await
+    // Most senders finish writing before they read, so they see the refusal only if their whole body is discarded.
+    body::read_within(body, HOOK_BODY_BYTES, 8 * HOOK_BODY_BYTES, HOOK_BODY_TIMEOUT).await
 }
 
 fn text(code: StatusCode, word: &'static str, detail: &str) -> Response {

@@ -15,20 +15,18 @@ use crate::{reason, refuse};
 /// How much of an oversized body is read and discarded, so that the client gets the response instead of a broken
 /// connection.
 const MAX_DISCARDED_BYTES: usize = 1 << 20;
-/// If it is more, this multiple of the size limit is discarded.
-const DISCARDED_MULTIPLE: usize = 8;
 
 /// Reads a body. Refuses it if it exceeds `limit` bytes, or does not arrive within [`UNARY_BODY_TIMEOUT`].
 pub async fn read(body: Body, limit: usize) -> Result<Vec<u8>, Status> {
-    read_within(body, limit, UNARY_BODY_TIMEOUT).await
+    read_within(body, limit, MAX_DISCARDED_BYTES, UNARY_BODY_TIMEOUT).await
 }
 
-/// Like [`read`], with another time limit.
-pub async fn read_within(body: Body, limit: usize, within: Duration) -> Result<Vec<u8>, Status> {
-    timeout(within, read_all(body, limit)).await.unwrap_or_else(|_| Err(refuse::body_too_slow(within)))
+/// Like [`read`], with other limits for the discarded bytes and the time.
+pub async fn read_within(body: Body, limit: usize, discard: usize, within: Duration) -> Result<Vec<u8>, Status> {
+    timeout(within, read_all(body, limit, discard)).await.unwrap_or_else(|_| Err(refuse::body_too_slow(within)))
 }
 
-async fn read_all(body: Body, limit: usize) -> Result<Vec<u8>, Status> {
+async fn read_all(body: Body, limit: usize, discard: usize) -> Result<Vec<u8>, Status> {
     let (mut chunks, mut buffer, mut length) = (body.into_data_stream(), Vec::new(), 0);
     while let Some(chunk) = chunks.next().await {
         let chunk = chunk.map_err(|error| {
@@ -37,7 +35,7 @@ async fn read_all(body: Body, limit: usize) -> Result<Vec<u8>, Status> {
         length += chunk.len();
         if length <= limit {
             buffer.extend_from_slice(&chunk);
-        } else if length > limit + MAX_DISCARDED_BYTES.max(limit.saturating_mul(DISCARDED_MULTIPLE)) {
+        } else if length > limit + discard {
             break;
         }
     }
