@@ -18,6 +18,7 @@ pub(super) fn of_webhook(why: &Status) -> (StatusCode, &'static str) {
         (Some(Refusal::RoomUnknown), _) => (StatusCode::NOT_FOUND, "channel_not_found"),
         (Some(Refusal::RoomArchived | Refusal::ClosedForGood), _) => (StatusCode::GONE, "channel_is_archived"),
         (Some(Refusal::OnlyOwnersPost), _) => (StatusCode::FORBIDDEN, "posting_to_general_channel_denied"),
+        (Some(Refusal::WrongZone), _) => (StatusCode::FORBIDDEN, "wrong_zone"),
         (_, Code::Unauthenticated) => (StatusCode::FORBIDDEN, "invalid_token"),
         _ if status::has_reason(why, reason::TEXT_EMPTY) => (StatusCode::BAD_REQUEST, "no_text"),
         (_, Code::InvalidArgument) => (StatusCode::BAD_REQUEST, "invalid_payload"),

@@ -1,6 +1,7 @@
 //! Posts to response URLs: the immediate answers of receivers, and notices of undelivered commands. Each has an
 //! idempotency key, so that it appears once however often it is posted.
 
+use std::collections::BTreeSet;
 use std::time::Duration;
 
 use bytes::Bytes;
@@ -75,6 +76,7 @@ impl Sender {
         let (clock, routers) = (&*self.seams.clock, &self.config.router_urls);
         let start = Moment::now(clock);
         let content_type = if is_json_object(&body) { "application/json" } else { "text/plain" };
+        let mut wrong_zone = BTreeSet::new();
         for (attempt, router) in routers.iter().cycle().enumerate() {
             if attempt >= routers.len() {
                 tokio::time::sleep(RETRY_DELAY).await;
@@ -88,6 +90,13 @@ impl Sender {
                 timeout: time_left.min(ROUTER_TIMEOUT),
             };
             match self.seams.http.post(post).await {
+                // Only DMZ routers accept the bot of an external user, so this refusal is final once all have sent it.
+                Ok(reply) if reply.body.as_ref().is_some_and(|word| word == "wrong_zone") => {
+                    wrong_zone.insert(router);
+                    if routers.iter().all(|router| wrong_zone.contains(router)) {
+                        return Some(reply);
+                    }
+                }
                 Ok(reply) if is_final(&reply) => return Some(reply),
                 Ok(Reply { status, .. }) => tracing::warn!(router, status, "a router did not accept a response"),
                 Err(cause) => tracing::debug!(router, ?cause, "cannot reach a router"),

@@ -120,6 +120,17 @@ async fn answer_goes_to_the_next_router_and_a_refusal_is_final() {
 }
 
 #[tokio::test(start_paused = true)]
+async fn answer_of_an_external_users_bot_is_offered_to_every_router_once() {
+    let script: Script = |post| match post.destination {
+        Destination::Router => (0, 403, "wrong_zone"),
+        Destination::Receiver { .. } => (0, 200, if id(post) == "h-10" { "{}" } else { "" }),
+    };
+    let (outcome, ids) = deliver(HookKind::Outgoing, 0, script).await;
+    assert_eq!(cause(&outcome), (35, None));
+    assert_eq!(ids, ["h-10", "answer-10", "answer-10", "h-20", "h-30"]);
+}
+
+#[tokio::test(start_paused = true)]
 async fn unposted_answer_keeps_the_cursor_and_ends_within_the_lease() {
     let script: Script = |post| (if post.destination == Destination::Router { 60 } else { 9 }, 200, "done");
     let (outcome, _) = deliver(HookKind::Command, 12, script).await;
