@@ -1,5 +1,5 @@
-const CACHE = 'hansard-' + "a2869036c145";
-const FILES = ["/","/icon.svg","/assets/common-Bd4Zdd-k.js","/assets/common-Di-ictvJ.js","/assets/files-bnifhAIq.js","/assets/index-DQ76d2bO.js","/assets/opening-C8MMsr-i.css","/assets/worker-B5Wt0Kr9.js"];
+const CACHE = 'hansard-' + "3c504a7434c0";
+const FILES = ["/","/icon.svg","/assets/common-ZG43x4jX.js","/assets/common-cG39AHV4.js","/assets/files-CuUnfOOU.js","/assets/index-DUuvNiC5.js","/assets/opening-C8MMsr-i.css","/assets/worker-B5Wt0Kr9.js"];
 const WORDS = {"de":["/assets/files-de-BKbgO6UJ.js","/assets/words-de-BcB9avXO.js"],"en":["/assets/files-en-CBOn5yUv.js","/assets/words-en-D4LP1gcc.js"]};
 const PRECACHED = [...FILES, ...(WORDS[location.search.slice(1)] ?? Object.values(WORDS).flat())];
 const TIMEOUT_MS = 4000;

@@ -126,7 +126,12 @@ pub(crate) async fn run(args: &HookArgs) -> Result<()> {
         HookCommand::Rotate { which, web } => {
             let hook = which.find(&client).await?;
             let (origin, secret) = (web.origin(hook.kind())?, HookSecret::generate());
-            client.rotate_hook(&hook, &secret).await.map_err(mark_new_secret)?;
+            client.rotate_hook(&hook, &secret).await.map_err(|error| match error.reason() {
+                Some("NOT_ALLOWED") if hook.kind() == HookKind::Incoming => anyhow::Error::new(error).context(
+                    "only its creator can rotate an incoming webhook; other owners can revoke it and create their own",
+                ),
+                _ => mark_new_secret(error),
+            })?;
             show_secret(output, &hook, &secret, origin)
         }
         HookCommand::Resume { which, skip } => {

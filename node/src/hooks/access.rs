@@ -44,7 +44,7 @@ impl HookAccess {
         let has_access = read::hooks::has_access(rows, hook)?
             && self.is_active(&bot)
             && self.has_accepted_notice(&bot, hook)
-            && (!reads || self.has_active_owner(&bot)?);
+            && (!reads || self.has_owner_in_room(rows, &bot, hook)?);
         Ok(if !has_access {
             HookState::NoAccess
         } else if self.is_revoked(&bot, hook) {
@@ -79,9 +79,11 @@ impl HookAccess {
         !person.account.attributes.has(Attribute::Inactive) && self.deferred.epoch_of(person.person) != LOCKED_OUT
     }
 
-    fn has_active_owner(&self, bot: &PersonView) -> Result<bool, StoreError> {
+    /// Whether the bot's owner is an active member of the room. A removed user must not keep reading through a target.
+    fn has_owner_in_room(&self, rows: &ShardRows, bot: &PersonView, hook: &Hook) -> Result<bool, StoreError> {
         let Some(owner) = bot.account.attributes.id(Attribute::Owner) else { return Ok(false) };
-        Ok(self.account(owner)?.is_none_or(|owner| self.is_active(&owner)))
+        Ok(read::membership(rows, hook.room, owner)?.is_some_and(|member| member.is_current())
+            && self.account(owner)?.is_none_or(|owner| self.is_active(&owner)))
     }
 
     /// Applies the rule of routers for a program's token: the owner has accepted the notice, or the secret is older

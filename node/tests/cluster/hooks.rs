@@ -2,10 +2,10 @@
 
 use hansard_domain::hook::{HookKind, HookSecret, NewHook};
 use hansard_domain::meta::identity::{AccountAction, Attribute, Attributes};
-use hansard_domain::{Action, Content, Refusal, RoomId};
+use hansard_domain::{Action, Content, Refusal, Role, RoomId};
 use hansard_proto::{
     cluster::v1::{self as wire, node_call::Call, node_reply::Outcome, resolve_hook::Credential},
-    convert::bytes,
+    convert::{self, bytes},
     rpc::Status,
     status,
     v1::HookState,
@@ -14,7 +14,7 @@ use hansard_proto::{
 use crate::{
     accounts::change,
     hook_fixture::{Fixture, SECRET, URL, outgoing, request_id, texts},
-    router::{operator, random_bytes},
+    router::{operator, principal, random_bytes},
 };
 
 fn refusal<T: std::fmt::Debug>(result: Result<T, Status>) -> Refusal {
@@ -129,6 +129,31 @@ async fn webhook_needs_the_creators_bot_and_an_allowed_target() {
     ] {
         assert_eq!(refusal(fixture.propose(request_id(), action, &Content::default()).await), Refusal::NotAllowed);
     }
+    fixture.cluster.shutdown().await;
+}
+
+// Promise members-only.
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn only_the_creator_gets_a_new_url_and_deliveries_stop_when_the_creator_is_removed() {
+    let fixture = Fixture::start().await;
+    let (room, other, nothing) = (fixture.room, fixture.operator, Content::default());
+    let incoming = NewHook { kind: HookKind::Incoming, command: String::new(), url: String::new() };
+    let person = fixture.add_hook(HookSecret::Hash([1; 32]), &incoming.content()).await;
+    fixture.propose(request_id(), Action::Invite { room, person: other, role: Role::Member }, &nothing).await.unwrap();
+    fixture.propose(request_id(), Action::SetRole { room, person: other, role: Role::Owner }, &nothing).await.unwrap();
+    let as_other = async |action: Action| {
+        let call = Call::Propose(convert::propose_encoded(request_id(), &action, nothing.encode()));
+        fixture.router.call(fixture.shard, principal(other), call).await
+    };
+    let new_url = Action::RotateHook { room, person, secret: HookSecret::Hash([2; 32]) };
+    assert_eq!(refusal(as_other(new_url).await), Refusal::NotAllowed);
+    fixture.propose(request_id(), new_url, &nothing).await.unwrap();
+    as_other(Action::RotateHook { room, person: fixture.hook, secret: HookSecret::Signing([3; 32]) }).await.unwrap();
+
+    fixture.say("hello").await;
+    assert_eq!(texts(&fixture.claim(1).await.unwrap()), ["hello"]);
+    as_other(Action::Remove { room, person: fixture.owner }).await.unwrap();
+    assert_eq!(fixture.claim(1).await, None);
     fixture.cluster.shutdown().await;
 }
 

@@ -28342,7 +28342,8 @@ pub enum HookState {
     Paused = 3,
     /// The policy no longer allows the URL. Delivery continues from the same point once it does.
     Blocked = 4,
-    /// The webhook's bot has no access: it was removed or suspended, its owner is deactivated, or the room is closed.
+    /// The webhook's bot has no access: it was removed or suspended, or the room is closed. Deliveries also stop while the
+    /// bot's owner is deactivated or is not a member of the room.
     NoAccess = 5,
     /// The secret was revoked together with its bot's tokens, for example by a restore. RotateHook sets a new one.
     SecretRevoked = 6,
@@ -28567,7 +28568,8 @@ pub mod hook_service_client {
                 .insert(GrpcMethod::new("hansard.v1.HookService", "ListHooks"));
             self.inner.unary(req, path, codec).await
         }
-        /// Replaces a webhook's secret. The old secret stops working immediately. Only the room's owners can do this.
+        /// Replaces a webhook's secret. The old secret stops working immediately. Only the room's owners can do this. For an
+        /// incoming webhook, the caller must also own its bot, or the call fails with NOT_ALLOWED.
         pub async fn rotate_hook(
             &mut self,
             request: impl tonic::IntoRequest<super::RotateHookRequest>,
@@ -28674,7 +28676,8 @@ pub mod hook_service_server {
             tonic::Response<super::ListHooksResponse>,
             tonic::Status,
         >;
-        /// Replaces a webhook's secret. The old secret stops working immediately. Only the room's owners can do this.
+        /// Replaces a webhook's secret. The old secret stops working immediately. Only the room's owners can do this. For an
+        /// incoming webhook, the caller must also own its bot, or the call fails with NOT_ALLOWED.
         async fn rotate_hook(
             &self,
             request: tonic::Request<super::RotateHookRequest>,

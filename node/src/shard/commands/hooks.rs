@@ -3,6 +3,7 @@
 use std::time::Duration;
 
 use hansard_domain::hook::{HookSecret, NewHook};
+use hansard_domain::level::HOOKS;
 use hansard_domain::meta::identity::Attribute;
 use hansard_domain::meta::{self, PersonView};
 use hansard_domain::{Action, Content, Facts, Outcome, PersonId, Refusal, RequestId, RoomId, RuleId, read};
@@ -21,8 +22,31 @@ const ACCOUNT_WAIT: Duration = Duration::from_secs(1);
 const POLL_INTERVAL: Duration = Duration::from_millis(10);
 
 impl ShardHandle {
+    /// Checks the account of what may be a webhook's bot. Returns `None` if the request may continue.
+    pub(super) async fn check_bot_account(&self, request: &ProposeRequest) -> Result<Option<Outcome>, ProposeError> {
+        if self.level() < HOOKS {
+            return Ok(None);
+        }
+        let member = |room, person| read::membership(&self.rows(), room, person).map_err(unreadable);
+        let is_member = |room| member(room, request.actor).map(|found| found.is_some_and(|found| found.is_current()));
+        match request.action {
+            Action::AddHook { person, .. } => self.refuse_foreign_account(request, person).await,
+            // The signing secret of an outgoing webhook does not allow posting, so any owner may replace it.
+            Action::RotateHook { room, person, secret: HookSecret::Hash(_) }
+                if is_member(room)? && member(room, person)?.is_some() =>
+            {
+                self.refuse_foreign_account(request, person).await
+            }
+            // A webhook's bot is invited as soon as it exists. The policy must see its account, to know its segments.
+            Action::Invite { room, person, .. } if self.rules.version() > 0 && is_member(room)? => {
+                self.wait_for_account(person).await.map(|_| None)
+            }
+            _ => Ok(None),
+        }
+    }
+
     /// Looks up an account that may have been created a moment ago, through another node.
-    pub(super) async fn wait_for_account(&self, person: PersonId) -> Result<Option<PersonView>, ProposeError> {
+    async fn wait_for_account(&self, person: PersonId) -> Result<Option<PersonView>, ProposeError> {
         let Some(rows) = self.people().meta().map_err(unreadable)? else { return Ok(None) };
         let until = Instant::now() + ACCOUNT_WAIT;
         loop {
@@ -34,9 +58,8 @@ impl ShardHandle {
         }
     }
 
-    /// Refuses a new webhook whose account is not a bot of the actor, because its secret could post as that account.
-    /// Returns `None` if the request may continue.
-    pub(super) async fn refuse_foreign_account(
+    /// Refuses a secret for an account that is not a bot of the actor, because the actor could post as that account.
+    async fn refuse_foreign_account(
         &self,
         request: &ProposeRequest,
         account: PersonId,

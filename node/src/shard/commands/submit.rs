@@ -1,6 +1,6 @@
 //! The path of a user's request: admission, authorisation against the policy, and the proposal.
 
-use hansard_domain::level::{GOVERNED_CONTENT, HOOKS};
+use hansard_domain::level::GOVERNED_CONTENT;
 use hansard_domain::read::{self, failover};
 use hansard_domain::{Action, Content, Facts, Outcome, Refusal, RuleId};
 use hansard_failpoint::{self as failpoint, Point};
@@ -56,17 +56,10 @@ impl ShardHandle {
         let Some(content) = content else {
             return self.refuse(&request, Refusal::InvalidContent).await;
         };
-        match request.action {
-            Action::AddHook { person, .. } if self.level() >= HOOKS => {
-                if let Some(outcome) = Box::pin(self.refuse_foreign_account(&request, person)).await? {
-                    return Ok(outcome);
-                }
-            }
-            // A webhook's bot is invited as soon as it exists. The policy must see its account, to know its segments.
-            Action::Invite { person, .. } if self.rules.version() > 0 => {
-                Box::pin(self.wait_for_account(person)).await?;
-            }
-            _ => {}
+        if matches!(request.action, Action::Invite { .. } | Action::AddHook { .. } | Action::RotateHook { .. })
+            && let Some(outcome) = Box::pin(self.check_bot_account(&request)).await?
+        {
+            return Ok(outcome);
         }
         let action = self.without_lost_thread(request.action)?;
         if content.mentions.is_some() || content.groups.is_some() {

@@ -1573,7 +1573,7 @@ class Api:
         signing_secret: bytes | None = None,
     ) -> v1.RotateHookResponse:
         """Replaces a webhook's secret. The old secret stops working immediately. Only the room's owners can do
-        this."""
+        this. For an incoming webhook, the caller must also own its bot, or the call fails with NOT_ALLOWED."""
         return await self._caller.call(
             "hansard.v1.HookService/RotateHook",
             v1.RotateHookRequest,

@@ -3,7 +3,7 @@ import type { VNode } from 'preact';
 import type { HookFailureJson, HookJson } from '../../gen/hansard/v1/hook_pb.ts';
 import { dateOf, dayAndTimeOf } from '../../model/time.ts';
 import { canGenerateSecrets } from '../secret.ts';
-import { personOf } from '../session.ts';
+import { me, personOf } from '../session.ts';
 import { nameOf, stripBidi } from '../ui/name.ts';
 import { MenuItem, Popup } from '../ui/popup.tsx';
 import { t } from '../words.ts';
@@ -25,9 +25,11 @@ export function Item({ hook, onAction }: Props): VNode {
   const { kind = '', command = '', host = '', url, state, creator = '', created = '', lastFailure } = hook;
   const name = nameOfHook(hook);
   const isActive = state === 'HOOK_STATE_ACTIVE';
+  // An incoming webhook's URL posts as its creator's bot, so other owners cannot get one.
+  const mayRotate = kind !== 'HOOK_KIND_INCOMING' || creator === me.value;
   const actions: Action[] = [
     ...(RESUMABLE.includes(state ?? '') ? ['resume' as const] : []),
-    ...(canGenerateSecrets ? ['rotate' as const] : []),
+    ...(canGenerateSecrets && mayRotate ? ['rotate' as const] : []),
     'revoke',
   ];
   return (

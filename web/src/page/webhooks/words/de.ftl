@@ -24,7 +24,7 @@ hook-advice = { $state ->
         [HOOK_STATE_FAILING] Nachrichten warten. Hansard versucht es weiter und stellt sie der Reihe nach zu.
         [HOOK_STATE_PAUSED] Es wird nichts zugestellt, bis ein Besitzer diesen Webhook fortsetzt.
         [HOOK_STATE_BLOCKED] Die Unternehmensrichtlinie erlaubt { $host } nicht mehr. Bitten Sie einen Operator, den Host in die Webhook-Ziele der Richtlinie aufzunehmen.
-        [HOOK_STATE_NO_ACCESS] Sein Bot wurde entfernt oder gesperrt, sein Ersteller ist deaktiviert oder der Raum ist geschlossen.
+        [HOOK_STATE_NO_ACCESS] Sein Bot wurde entfernt oder gesperrt, sein Ersteller ist deaktiviert oder hat den Raum verlassen, oder der Raum ist geschlossen.
         [HOOK_STATE_SECRET_REVOKED] Erneuern Sie das Secret, um diesen Webhook wieder zu verwenden.
        *[other] Dieser Webhook funktioniert nicht.
     }

@@ -24,7 +24,7 @@ hook-advice = { $state ->
         [HOOK_STATE_FAILING] Messages are waiting. Hansard keeps retrying, and delivers them in order.
         [HOOK_STATE_PAUSED] Nothing is delivered until an owner resumes this webhook.
         [HOOK_STATE_BLOCKED] Company policy no longer allows { $host }. Ask an operator to add it to the policy's webhook targets.
-        [HOOK_STATE_NO_ACCESS] Its bot was removed or suspended, its creator is deactivated, or the room is closed.
+        [HOOK_STATE_NO_ACCESS] Its bot was removed or suspended, its creator is deactivated or has left the room, or the room is closed.
         [HOOK_STATE_SECRET_REVOKED] Rotate the secret to use this webhook again.
        *[other] This webhook isn't working.
     }

@@ -540,7 +540,8 @@ export enum HookState {
   BLOCKED = 4,
 
   /**
-   * The webhook's bot has no access: it was removed or suspended, its owner is deactivated, or the room is closed.
+   * The webhook's bot has no access: it was removed or suspended, or the room is closed. Deliveries also stop while the
+   * bot's owner is deactivated or is not a member of the room.
    *
    * @generated from enum value: HOOK_STATE_NO_ACCESS = 5;
    */
@@ -665,7 +666,8 @@ export const HookService: GenService<{
     output: typeof ListHooksResponseSchema;
   },
   /**
-   * Replaces a webhook's secret. The old secret stops working immediately. Only the room's owners can do this.
+   * Replaces a webhook's secret. The old secret stops working immediately. Only the room's owners can do this. For an
+   * incoming webhook, the caller must also own its bot, or the call fails with NOT_ALLOWED.
    *
    * @generated from rpc hansard.v1.HookService.RotateHook
    */

@@ -1,0 +1,1 @@
+export{p as save}from"./common-ZG43x4jX.js";
