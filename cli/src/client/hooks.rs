@@ -249,7 +249,7 @@ async fn list(client: &Client, output: Output, room: &str) -> Result<()> {
             hook.last_failure.as_ref().map_or_else(String::new, failure_cell),
         ]
     });
-    render::table(&["id", "name", "kind", "creator", "target", "state", "delivered", "last failure"], rows)
+    render::table(&["id", "name", "kind", "creator", "target", "state", "delivered seq", "last failure"], rows)
 }
 
 fn state_cell(state: HookState) -> &'static str {

@@ -15,7 +15,7 @@ use crate::connect::ConnectArgs;
 use crate::exit::Failure;
 use crate::lookup::offices::warn_about_unreached_offices;
 use crate::lookup::people::NameCache;
-use crate::lookup::rooms::{room_id, rooms, titles};
+use crate::lookup::rooms::{labels, room_id, rooms};
 use crate::output::print::{self, ReaderGone};
 use crate::output::waiting::waiting_for;
 use crate::output::{Output, render};
@@ -163,7 +163,7 @@ pub(crate) async fn unread(args: &UnreadArgs) -> anyhow::Result<()> {
     if args.options.output == Output::Json {
         return all.iter().try_for_each(render::message);
     }
-    let titles = titles(&client, &rooms(&client, RoomFilter::Joined).await?).await;
+    let titles = labels(&client, &rooms(&client, RoomFilter::Joined).await?).await;
     let rows = all.into_iter().map(|unread| {
         let title = titles.get(&unread.room).cloned().unwrap_or_default();
         let (messages, read, head) = (unread.messages, unread.read_seq, unread.head_seq);

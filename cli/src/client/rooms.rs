@@ -14,7 +14,7 @@ use super::room_args::{DmArgs, NotifyName, RoleName, RoomCommand};
 use crate::connect::{ConnectArgs, RetryArgs};
 use crate::lookup::offices::warn_about_unreached_offices;
 use crate::lookup::people::{NameCache, new_person_id, person_id, person_id_to_restrict, person_ids};
-use crate::lookup::rooms::{public_room_id, room_id, rooms, titles};
+use crate::lookup::rooms::{labels, public_room_id, room_id, rooms};
 use crate::output::{Output, print, render};
 use crate::pages;
 
@@ -159,7 +159,7 @@ async fn show_rooms(client: &Client, options: &ConnectArgs, rooms: &[Room]) -> a
     if options.output == Output::Json {
         return rooms.iter().try_for_each(render::message);
     }
-    let titles = titles(client, rooms).await;
+    let titles = labels(client, rooms).await;
     let rows = rooms.iter().map(|room| {
         let role = render::role(room.role).to_owned();
         let visibility = if room.group_talk { "group" } else { render::visibility(room.visibility) }.to_owned();
@@ -210,7 +210,7 @@ async fn members(client: &Client, options: &ConnectArgs, room: &str) -> anyhow::
         return Ok(());
     }
     let rows = all.iter().map(|member| {
-        let name = names.show(&member.person).to_owned();
+        let name = names.label(&member.person).to_owned();
         vec![member.person.clone(), name, render::role(member.role).to_owned(), member.since_seq.to_string()]
     });
     render::table(&["person", "name", "role", "since"], rows)

@@ -30,13 +30,26 @@ pub(crate) async fn rooms(client: &Client, filter: RoomFilter) -> Result<Vec<Roo
 
 /// Returns the titles of the rooms, keyed by room id.
 pub(crate) async fn titles(client: &Client, rooms: &[Room]) -> HashMap<String, String> {
+    titles_with(client, rooms, NameCache::show).await
+}
+
+/// Like [`titles`], but a DM with a bot has the bot's name. Only for text output, because that name is not unique.
+pub(crate) async fn labels(client: &Client, rooms: &[Room]) -> HashMap<String, String> {
+    titles_with(client, rooms, NameCache::label).await
+}
+
+async fn titles_with(
+    client: &Client,
+    rooms: &[Room],
+    peer_name: for<'a> fn(&'a NameCache, &'a str) -> &'a str,
+) -> HashMap<String, String> {
     let mut names = NameCache::default();
     names.fetch(client, rooms.iter().flat_map(|room| room.peers.iter().chain([&room.peer])).map(String::as_str)).await;
     let title = |room: &Room| match room.peer.as_str() {
         "" if room.group_talk && room.peers.is_empty() => "me".to_owned(),
         "" if room.group_talk => group_title(room.peers.iter().map(|peer| names.show(peer))),
         "" => room.name.clone(),
-        peer => names.show(peer).to_owned(),
+        peer => peer_name(&names, peer).to_owned(),
     };
     rooms.iter().map(|room| (room.id.clone(), title(room))).collect()
 }

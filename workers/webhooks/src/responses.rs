@@ -5,6 +5,7 @@ use std::collections::BTreeSet;
 use std::time::Duration;
 
 use bytes::Bytes;
+use hansard_domain::RoomId;
 use hansard_domain::hook::FailureCode;
 use hansard_proto::cluster::v1::{HookDelivery, HookNotice};
 use hansard_proto::v1::HookKind;
@@ -62,7 +63,9 @@ impl Sender {
 
     /// Sends a direct message to the author of a command that cannot be delivered now.
     pub(crate) async fn notify(&self, notice: &HookNotice) {
-        let (key, body) = (format!("notice-{}", notice.seq), json!({ "text": NOTICE }).to_string());
+        let Ok(room) = RoomId::from_slice(&notice.room) else { return };
+        let text = format!("{NOTICE} <{}/rooms/{room}/{}|Show the command>", self.config.public_url, notice.seq);
+        let (key, body) = (format!("notice-{}", notice.seq), json!({ "text": text }).to_string());
         let status =
             self.respond(&notice.response_token, key, body.into(), NOTICE_TIME).await.map(|reply| reply.status);
         if status.is_none_or(|status| status >= 400) {

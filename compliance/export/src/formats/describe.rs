@@ -64,10 +64,10 @@ impl Changes {
         self.scheduled.get(&(message.room.clone(), seq)).filter(fits)
     }
 
-    /// Returns a note for each webhook that an entry was sent to or withheld from.
+    /// Returns a note for each webhook that an entry was released to or withheld from.
     pub(super) fn delivery_notes(&self, entry: &Entry, people: &People) -> Vec<String> {
         let describe = |Delivery { hook, host, time, is_withheld }: &Delivery| {
-            let verb = if *is_withheld { "withheld from" } else { "sent to" };
+            let verb = if *is_withheld { "withheld from" } else { "released for delivery to" };
             format!("[{verb} {host} at {}, by the webhook {}]", utc(time), people.name(hook, time))
         };
         self.deliveries.of(entry).iter().map(|delivery| describe(delivery)).collect()

@@ -76,7 +76,7 @@ async fn messages_mention_the_webhooks_that_they_were_sent_to() {
         json!({ "kind": "hook_sent", "seq": null, "person": BOB.to_string(), "content": content }),
     ])
     .await;
-    for (seq, verb) in [(1, "sent to"), (2, "withheld from")] {
+    for (seq, verb) in [(1, "released for delivery to"), (2, "withheld from")] {
         let note = format!("[{verb} crm.example.com at 2026-03-02 10:00:00 UTC, by the webhook bob]");
         let [mail, page, day] = renderings(&folder, seq);
         for rendering in [body_text(&mail), page, body_text(&day)] {
