@@ -7,7 +7,7 @@ use hansard_proto::v1::Visibility;
 use crate::harness::{Cluster, Over, Person, eventually, get, metric, ready, shared};
 
 /// The allowed label names. None identifies a room, user or token.
-const LABELS: [&str; 16] = [
+const LABELS: [&str; 20] = [
     "worker",
     "part",
     "shard",
@@ -24,6 +24,10 @@ const LABELS: [&str; 16] = [
     "to",
     "of",
     "certificate",
+    "cause",
+    "endpoint",
+    "outcome",
+    "state",
 ];
 
 /// Returns the names of the metric families, without the suffixes of counter and histogram samples.
@@ -49,11 +53,12 @@ fn exported_metrics_match_the_documented_metrics() {
         assert!(rows.iter().any(|row| row[0] == name), "{name} is not in docs/operate/metrics.md");
     }
     for row in rows {
-        // A metric with a `reason` label appears only after its first sample, and a scan metric only if there is a
-        // virus scanner. Likewise, this cluster runs no part of the digest worker.
+        // A metric with a `reason` or `outcome` label appears only after its first sample, and a scan metric only if
+        // there is a virus scanner. Likewise, this cluster runs no part of the digest worker.
+        let needs_sample = matches!(row[2], "reason" | "endpoint, outcome");
         let needs_worker = row[0].starts_with("hansard_scan_") || row[0] == "hansard_digest_part_running";
         assert!(
-            row[2] == "reason" || needs_worker || shown.contains(row[0]),
+            needs_sample || needs_worker || shown.contains(row[0]),
             "{} is in docs/operate/metrics.md but is not exported",
             row[0]
         );
