@@ -227,7 +227,7 @@ impl<'a> Printer<'a> {
         let mut names = NameCache::default();
         names.fetch_for_events(self.client, &events).await;
         for (entry, event) in entries.iter().zip(&events) {
-            let (sender, person) = (names.show(&event.sender), names.show(&event.person));
+            let (sender, person) = (names.label(&event.sender), names.label(&event.person));
             let line = entry_line(event, entry.state(), sender, person);
             let released = match event.released_by.as_str() {
                 "" => String::new(),

@@ -14,7 +14,15 @@ pub(super) struct Deactivation;
 #[error("an earlier run with this request id has reached the cluster, and its secret cannot be shown again")]
 pub(super) struct NewSecret;
 
+/// Marks a refusal as coming from the rotation of an incoming webhook.
+#[derive(Debug, thiserror::Error)]
+#[error("only the room owner who created an incoming webhook can rotate it")]
+pub(super) struct CreatorOnly;
+
 pub(crate) fn advice(error: &anyhow::Error) -> Option<&'static str> {
+    if error.is::<CreatorOnly>() {
+        return Some("any room owner can revoke the webhook, and create another");
+    }
     if error.is::<NewSecret>() {
         return Some("if `hansard hook list` shows the webhook, run `hansard hook rotate` without --request-id");
     }

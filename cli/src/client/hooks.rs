@@ -6,7 +6,7 @@ use hansard_client::v1::{CreateHookRequest, Hook, HookFailure, HookFailureCode, 
 use hansard_client::{Client, ClientError, HookSecret};
 use serde_json::json;
 
-use super::advice::NewSecret;
+use super::advice::{CreatorOnly, NewSecret};
 use crate::connect::{ConnectArgs, RetryArgs};
 use crate::exit::Failure;
 use crate::lookup::people::{NameCache, is_id, normalized};
@@ -36,6 +36,8 @@ enum HookCommand {
         room: String,
     },
     /// Replace a webhook's URL or signing secret, and print the new one. The old one stops working (room owners).
+    ///
+    /// Only its creator can rotate an incoming webhook.
     Rotate {
         #[command(flatten)]
         which: WhichHook,
@@ -127,9 +129,9 @@ pub(crate) async fn run(args: &HookArgs) -> Result<()> {
             let hook = which.find(&client).await?;
             let (origin, secret) = (web.origin(hook.kind())?, HookSecret::generate());
             client.rotate_hook(&hook, &secret).await.map_err(|error| match error.reason() {
-                Some("NOT_ALLOWED") if hook.kind() == HookKind::Incoming => anyhow::Error::new(error).context(
-                    "only its creator can rotate an incoming webhook; other owners can revoke it and create their own",
-                ),
+                Some("NOT_ALLOWED") if hook.kind() == HookKind::Incoming => {
+                    anyhow::Error::new(error).context(CreatorOnly)
+                }
                 _ => mark_new_secret(error),
             })?;
             show_secret(output, &hook, &secret, origin)
@@ -259,7 +261,7 @@ fn state_cell(state: HookState) -> &'static str {
         HookState::Failing => "failing",
         HookState::Paused => "paused",
         HookState::Blocked => "blocked by the policy",
-        HookState::NoAccess => "bot has no access",
+        HookState::NoAccess => "no access",
         HookState::SecretRevoked => "secret revoked: rotate it",
     }
 }

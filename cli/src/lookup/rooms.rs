@@ -78,6 +78,9 @@ async fn find(client: &Client, room: &str, filter: RoomFilter) -> Result<String>
     }
     let awaited = "all shards to list their rooms; pass a room id to avoid this lookup";
     let titles = titles(client, &waiting_for(awaited, rooms(client, filter)).await?).await;
+    if room.starts_with("bot \"") && !titles.values().any(|title| normalized(title) == normalized(room)) {
+        return Err(Failure::refused("any bot can take any name, so pass the room id from `hansard room list`").into());
+    }
     let (description, list) = match filter {
         RoomFilter::Public => ("public room", "hansard room list --public"),
         _ => ("room of yours", "hansard room list"),

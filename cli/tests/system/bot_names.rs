@@ -36,6 +36,7 @@ fn commands_accept_a_bot_name() {
     assert!(history.contains("bot \"Deploy bot\""), "{history}");
     let history = cluster.run("nadia", 0, &["history", &room, "--output", "json"]);
     assert!(history.contains(&format!("\"bot {bot}\"")), "JSON keeps the subject: {history}");
+    assert!(stderr_of(cluster, "nadia", &["history", "bot \"Deploy bot\""], 3).contains("pass the room id"));
     cluster.run("nadia", 0, &["token", "create", "pipeline", "--for", "Deploy bot"]);
     cluster.wait_applied();
     assert!(cluster.run("nadia", 0, &["token", "list", "--of", "Deploy bot"]).contains("pipeline"));
