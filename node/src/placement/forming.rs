@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use futures_util::future::join_all;
 use hansard_domain::{
-    NodeId,
+    NodeId, ShardId,
     meta::{MetaAction, MetaView, ShardAction, ShardPlace},
     placement::{has_voters, next_placement},
     read::retention::holds_revision,
@@ -25,7 +25,8 @@ pub(super) async fn step(node: &ClusterMember, directory: &DirectoryHub, meta: &
     if view.forming.is_empty() {
         return false;
     }
-    let stepped = match next_placement(view, |id| can_form(node, meta, id)) {
+    let usable = |id| can_form(node, meta, id);
+    let stepped = match next_placement(view, usable).or_else(|| replace_a_voter(view, usable, |id| node.may_lead(id))) {
         Some((shard, voters)) => {
             tracing::info!(%shard, ?voters, "placing a forming shard");
             propose_action(node, MetaAction::Shards(ShardAction::Place { shard, voters })).await.map(|()| true)
@@ -42,6 +43,23 @@ pub(super) async fn step(node: &ClusterMember, directory: &DirectoryHub, meta: &
 /// responds but does not follow `meta` would never start its replica.
 fn can_form(node: &ClusterMember, meta: &MetaShard, id: NodeId) -> bool {
     id == node.local.id || (node.reachable(id) && meta.keeps_up(id))
+}
+
+/// Finds a forming shard that none of its voters may lead, for example because all their clocks are wrong. Returns new
+/// voters for it, of which at least one may lead.
+fn replace_a_voter(
+    view: &MetaView,
+    usable: impl Fn(NodeId) -> bool,
+    may_lead: impl Fn(NodeId) -> bool,
+) -> Option<(ShardId, Vec<NodeId>)> {
+    let is_leaderless = |place: &&ShardPlace| !place.voters.iter().any(|id| may_lead(*id));
+    view.forming.values().filter(|place| has_voters(view, place, &usable)).filter(is_leaderless).find_map(|place| {
+        let mut alone = view.clone();
+        alone.forming.retain(|shard, _| *shard == place.shard);
+        place.voters.iter().find_map(|replaced| {
+            next_placement(&alone, |id| id != *replaced && usable(id) && (may_lead(id) || place.voters.contains(&id)))
+        })
+    })
 }
 
 /// Opens the shards that are ready, and returns whether there were any.
@@ -74,4 +92,38 @@ async fn open_prepared(
         ordinal += 1;
     }
     Ok(usize::from(ordinal) > view.shards.len())
+}
+
+#[cfg(test)]
+mod tests {
+    use hansard_domain::meta::{Form, Home, Node, NodeInfo, NodeState};
+
+    use super::*;
+
+    /// Returns the new voters of a forming shard on the nodes 1, 2 and 3, if only the nodes in `leaders` may lead.
+    fn new_voters(home: Option<Home>, leaders: &[NodeId]) -> Option<Vec<NodeId>> {
+        let row = |(id, site): (NodeId, &str)| {
+            let info = NodeInfo { id, site: site.to_owned(), ..NodeInfo::default() };
+            (id, Node { info, state: NodeState::Active, key: None })
+        };
+        let nodes = (1..).zip(["boston", "boston", "denver", "denver", "paris"]).map(row).collect();
+        let place = ShardPlace { home, ..ShardPlace::new(ShardId::from_bytes([1; 16]), &[1, 2, 3]) };
+        let view = MetaView { nodes, forming: [(place.shard, place)].into(), ..MetaView::default() };
+        let (_, mut voters) = replace_a_voter(&view, |_| true, |id| leaders.contains(&id))?;
+        voters.sort_unstable();
+        Some(voters)
+    }
+
+    #[test]
+    fn forming_shard_without_a_possible_leader_gets_one() {
+        assert_eq!(new_voters(None, &[5]), Some(vec![2, 3, 5]));
+        let home = Home { site: "boston".into(), form: Form::Near };
+        assert_eq!(new_voters(Some(home), &[4]), Some(vec![1, 2, 4]));
+    }
+
+    #[test]
+    fn voters_stay_if_one_may_lead_or_no_node_may() {
+        assert_eq!(new_voters(None, &[3, 4, 5]), None);
+        assert_eq!(new_voters(None, &[]), None);
+    }
 }
