@@ -53,6 +53,8 @@ struct Pending {
     attempts: u32,
     /// The number of responses still expected in this session: one for each attempt made in it.
     expected: u32,
+    /// Whether an earlier attempt ended with an unknown outcome, and so may still be committed.
+    in_doubt: bool,
     last_error: Option<Status>,
 }
 
@@ -106,6 +108,7 @@ impl Requests {
             order: self.next_order,
             attempts: 0,
             expected,
+            in_doubt: expected > 0,
             last_error: None,
         });
         Ok(response)
@@ -114,7 +117,10 @@ impl Requests {
     /// Stops expecting responses, because the session has ended.
     pub(crate) fn offline(&mut self) {
         self.abandoned.clear();
-        self.pending.values_mut().for_each(|pending| pending.expected = 0);
+        for pending in self.pending.values_mut() {
+            pending.in_doubt |= pending.expected > 0;
+            pending.expected = 0;
+        }
     }
 
     /// Counts a response, and removes and returns the pending request that it settles, if any.
@@ -185,11 +191,19 @@ impl Requests {
         {
             let min_delay = status::retry_after(&error).unwrap_or_default();
             pending.expected = pending.expected.saturating_sub(1);
+            pending.in_doubt |= status::is_unknown_outcome(&error);
             pending.last_error = Some(error);
             return Some(backoff::retry_delay(pending.attempts, min_delay));
         }
         let pending = self.take_pending(key)?;
-        let _ = pending.reply.send(Err(ClientError::from_status(&error, request_id(key, pending.request_id))));
+        // Only changes have a request id.
+        let request_id = request_id(key, pending.request_id);
+        let error = if pending.in_doubt && request_id.is_some() && status::is_unstored_refusal(&error) {
+            ClientError::Unknown { detail: Box::new(Detail::from_status(&error)), request_id }
+        } else {
+            ClientError::from_status(&error, request_id)
+        };
+        let _ = pending.reply.send(Err(error));
         None
     }
 
@@ -302,6 +316,34 @@ mod tests {
         assert_eq!(requests.expire_due(now), None);
         let expired = response.await.expect("the caller is notified").expect_err("the deadline has passed");
         assert!(matches!(&expired, ClientError::Unknown { request_id: Some(id), .. } if id == "ab"), "{expired}");
+    }
+
+    #[test]
+    fn unstored_refusal_is_unknown_only_if_an_earlier_attempt_may_commit() {
+        let is_unknown = |request_id: Option<&str>, earlier: &dyn Fn(&mut Requests, Key), reason| {
+            let (mut requests, key) = (Requests::default(), Key::Call(1));
+            let inserted = requests.insert(key, Bytes::new(), request_id.map(str::to_owned), Instant::now());
+            requests.next_attempt(key);
+            earlier(&mut requests, key);
+            requests.next_attempt(key);
+            assert_eq!(requests.fail(key, status::new(Code::FailedPrecondition, reason, "no")), None);
+            let error = inserted.expect("the id is unused").try_recv().expect("the caller is notified").unwrap_err();
+            assert_eq!(error.reason(), Some(reason));
+            matches!(error, ClientError::Unknown { .. })
+        };
+        let timed_out = |requests: &mut Requests, key| {
+            assert!(requests.fail(key, status::unknown_outcome("no leader")).is_some());
+        };
+        let throttled = |requests: &mut Requests, key| {
+            let busy = status::retryable(Code::ResourceExhausted, "OVERLOADED", "busy", Duration::from_millis(1));
+            assert!(requests.fail(key, busy).is_some());
+        };
+        assert!(is_unknown(Some("ab"), &timed_out, "LEVEL_TOO_LOW"));
+        assert!(is_unknown(Some("ab"), &|requests, _| requests.offline(), "TOO_MANY_TODAY"));
+        assert!(!is_unknown(Some("ab"), &throttled, "TOO_MANY_TODAY"), "the earlier attempt had no effect");
+        assert!(!is_unknown(Some("ab"), &timed_out, "NOT_MEMBER"), "the shard stores this refusal");
+        assert!(!is_unknown(Some("ab"), &timed_out, REQUEST_REUSED));
+        assert!(!is_unknown(None, &timed_out, "LEVEL_TOO_LOW"), "a read changes nothing");
     }
 
     /// A send is abandoned and retried, and the response to the first attempt acks the retry.

@@ -134,6 +134,13 @@ pub fn is_unknown_outcome(status: &Status) -> bool {
     )
 }
 
+/// Returns whether the status is a refusal that shards do not store by request id. It covers only one attempt: an
+/// earlier attempt with an unknown outcome may still be committed.
+pub fn is_unstored_refusal(status: &Status) -> bool {
+    // A reused id is taken by another request, so no attempt of this request can be committed.
+    refusal_of(status).is_some_and(|refusal| !refusal.is_final() && refusal != Refusal::RequestReused)
+}
+
 /// Converts a status for gRPC, which sends the details in `grpc-status-details-bin`.
 pub fn to_tonic(status: &Status) -> tonic::Status {
     tonic::Status::with_details(code_of(status), status.message.clone(), status.encode_to_vec().into())

@@ -253,7 +253,7 @@ impl Upstream {
             };
             let not_done = match attempt {
                 Ok(outcome) => return Ok(outcome),
-                Err(AttemptError::Refused(status)) if unknown && !is_final_refusal(&status) => {
+                Err(AttemptError::Refused(status)) if unknown && !is_final_refusal(&status, &template) => {
                     return Err(status::unknown_outcome(UNKNOWN_OUTCOME_TEXT));
                 }
                 Err(AttemptError::Refused(status)) => return Err(status),
@@ -379,10 +379,29 @@ fn classify_status(status: Status) -> AttemptError {
     }
 }
 
-/// Returns whether a refusal is the request's final outcome. A retryable refusal or a revoked session rejects only this
-/// attempt, and says nothing about earlier attempts.
-fn is_final_refusal(status: &Status) -> bool {
-    status::retry_after(status).is_none() && status::code_of(status) != Code::Unauthenticated
+/// Returns whether a refusal is the call's final outcome. A retryable refusal, a revoked session or a change's unstored
+/// refusal rejects only this attempt, and says nothing about earlier attempts.
+fn is_final_refusal(status: &Status, call: &NodeCall) -> bool {
+    status::retry_after(status).is_none()
+        && status::code_of(status) != Code::Unauthenticated
+        && !(call.call.as_ref().is_some_and(is_change) && status::is_unstored_refusal(status))
+}
+
+/// Returns whether a call asks a shard to commit something.
+fn is_change(call: &Call) -> bool {
+    matches!(
+        call,
+        Call::Propose(_)
+            | Call::Claim(_)
+            | Call::ChangeMeta(_)
+            | Call::Operate(_)
+            | Call::ResolvePerson(_)
+            | Call::AskReview(_)
+            | Call::EnterBranch(_)
+            | Call::ReuseRoom(_)
+            | Call::EraseContents(_)
+            | Call::Quarantine(_)
+    )
 }
 
 /// Returns the leader that a `NOT_LEADER` status names.
@@ -402,6 +421,8 @@ mod tests {
     use std::sync::Arc;
     use std::sync::atomic::{AtomicBool, Ordering};
 
+    use hansard_proto::cluster::v1::{Propose, Read};
+
     use super::*;
 
     const LONG: Duration = Duration::from_secs(60);
@@ -409,9 +430,23 @@ mod tests {
     #[test]
     fn retryable_and_auth_refusals_are_not_final() {
         let refused = |code, reason| status::new(code, reason, "no");
-        assert!(is_final_refusal(&refused(Code::PermissionDenied, "NOT_MEMBER")));
-        assert!(!is_final_refusal(&refused(Code::Unauthenticated, reason::PERSON_EPOCH_STALE)));
-        assert!(!is_final_refusal(&refuse::overloaded("calls to a node", LINK_CALLS)));
+        let call = NodeCall::default();
+        assert!(is_final_refusal(&refused(Code::PermissionDenied, "NOT_MEMBER"), &call));
+        assert!(!is_final_refusal(&refused(Code::Unauthenticated, reason::PERSON_EPOCH_STALE), &call));
+        assert!(!is_final_refusal(&refuse::overloaded("calls to a node", LINK_CALLS), &call));
+    }
+
+    #[test]
+    fn unstored_refusal_is_final_only_for_a_read() {
+        let change = NodeCall { call: Some(Call::Propose(Propose::default())), ..NodeCall::default() };
+        let read = NodeCall { call: Some(Call::Read(Read::default())), ..NodeCall::default() };
+        for refusal in [Refusal::LevelTooLow, Refusal::NotFounded, Refusal::TooManyToday] {
+            assert!(!is_final_refusal(&refusal.into(), &change), "{refusal:?}");
+            assert!(is_final_refusal(&refusal.into(), &read), "{refusal:?}");
+        }
+        for refusal in [Refusal::RequestReused, Refusal::NotMember] {
+            assert!(is_final_refusal(&refusal.into(), &change), "{refusal:?}");
+        }
     }
 
     #[tokio::test]

@@ -73,16 +73,20 @@ impl Person {
         patient: bool,
     ) -> Result<(), ClientError> {
         let at = self.begin(room, op, text.clone(), id, reuses);
+        let mut in_doubt = false;
         let outcome = loop {
             let until = self.attempt_deadline(patient);
             let result = attempt(&self.client, room, op, &text, id, &self.history, until).await;
             match judge(result)? {
+                // The SDK does not know of the attempts of earlier calls: see `docs/integrate/errors.md`.
+                Some(Outcome::Refused(reason)) if in_doubt && reason == "LEVEL_TOO_LOW" => break Outcome::Unknown,
                 Some(outcome) => break outcome,
                 None if !patient => break Outcome::Unknown,
                 // The other router knows nothing of the request, so the shard must deduplicate it.
                 None if self.rng.random() => self.reconnect().await?,
                 None => {}
             }
+            in_doubt = true;
         };
         finish(&self.history, at, outcome);
         Ok(())
