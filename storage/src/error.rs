@@ -10,7 +10,7 @@ use crate::codec::CodecError;
 use crate::encryption::KeyId;
 use crate::engine::EngineError;
 
-/// An error from opening a data directory. The directory is unchanged, except after an `Io` error in a new directory.
+/// An error from opening a data directory. The directory is unchanged, except after an `Io` error.
 #[derive(Debug, thiserror::Error)]
 pub enum OpenError {
     #[error("{} is in use by another process: stop that process, or use a separate data directory for this node", .0.display())]

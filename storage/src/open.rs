@@ -1,6 +1,7 @@
 //! Opens a data directory: checks its identity and integrity, and repairs what a crash left half done.
 
 use std::collections::BTreeMap;
+use std::io;
 use std::sync::atomic::Ordering;
 use std::sync::{Arc, Mutex};
 
@@ -143,10 +144,13 @@ fn take_lock(disk: &dyn Disk, options: &Options) -> Result<Box<dyn DiskLock>, Op
         .ok_or_else(|| OpenError::Locked(options.dir.clone()))
 }
 
+/// Converts an error at start-up. Only an undecodable row is damage: the log also fails if the disk is full.
 fn unreadable(error: StoreError) -> OpenError {
     match error {
         StoreError::Engine(error) => OpenError::Engine(error),
-        other => OpenError::damaged(other.to_string(), "state/"),
+        StoreError::Row(_) => OpenError::damaged(error.to_string(), "state/"),
+        StoreError::Log(cause) => OpenError::io("writing the log")(io::Error::other(cause)),
+        StoreError::ShardGone | StoreError::Installing => OpenError::io("opening a shard")(io::Error::other(error)),
     }
 }
 
@@ -309,4 +313,22 @@ fn assemble(
         shards.insert(id, store);
     }
     Ok(shards)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn failed_log_write_is_not_reported_as_damage() {
+        let error = unreadable(StoreError::Log("no storage space".to_owned()));
+        assert!(matches!(error, OpenError::Io { .. }), "{error}");
+        assert!(error.to_string().contains("free space"), "{error}");
+    }
+
+    #[test]
+    fn undecodable_row_is_reported_as_damage() {
+        let undecodable = directory::read_store_row(&[]).expect_err("the row is empty");
+        assert!(matches!(unreadable(undecodable.into()), OpenError::Damaged { .. }));
+    }
 }
