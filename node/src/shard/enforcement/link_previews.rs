@@ -41,10 +41,11 @@ impl ShardHandle {
             return Ok(false);
         }
         let marked = position.load(Ordering::Relaxed);
-        let (from, since_us) = (marked.max(size.saturating_sub(MAX_LAG)), self.now_us() - MAX_AGE_US);
+        let from = marked.max(size.saturating_sub(MAX_LAG));
         if from >= size {
             return Ok(false);
         }
+        let since_us = earliest_message_us(self.now_us(), self.rules.activated_us());
         let (found, next) = link_preview::new_links(rows, self.id(), from, since_us, limit)?;
         let mut due = Vec::new();
         for links in found {
@@ -131,6 +132,24 @@ impl ShardHandle {
     }
 }
 
+/// Returns the time of the oldest message that gets previews. A policy applies only to messages sent under it, because
+/// the authors of earlier ones could not know that their links would be fetched.
+fn earliest_message_us(now_us: i64, policy_activated_us: i64) -> i64 {
+    (now_us - MAX_AGE_US).max(policy_activated_us)
+}
+
 fn content_of(previews: &[LinkPreview]) -> Content {
     Content { previews: Some(LinkPreview::format_all(previews)), ..Content::default() }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn previews_start_with_the_policy_and_end_at_the_maximum_age() {
+        let activated_us = 10 * MAX_AGE_US;
+        assert_eq!(earliest_message_us(activated_us + 1, activated_us), activated_us);
+        assert_eq!(earliest_message_us(activated_us + MAX_AGE_US + 7, activated_us), activated_us + 7);
+    }
 }

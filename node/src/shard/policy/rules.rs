@@ -46,6 +46,8 @@ pub(crate) struct Rules {
 #[derive(Default)]
 struct State {
     policy: Arc<Policy>,
+    /// When the policy was activated, in microseconds UTC.
+    activated_us: i64,
     people: HashMap<PersonId, Segments>,
     /// The cached bots, by owner. A bot changes segments together with its owner.
     bots: HashMap<PersonId, Vec<PersonId>>,
@@ -121,6 +123,11 @@ impl Rules {
         (self.version() > 0).then(|| self.state().policy.clone())
     }
 
+    /// Returns when the active policy was activated, in microseconds UTC, or 0 without one.
+    pub(crate) fn activated_us(&self) -> i64 {
+        self.state().activated_us
+    }
+
     pub(crate) fn forbids_drafts(&self) -> bool {
         self.policy().is_some_and(|policy| policy.spec().forbids_drafts)
     }
@@ -170,10 +177,11 @@ impl Rules {
         if self.version() != view.policy_version {
             // The cached segments were computed under the previous policy.
             next = record_size(&rows)?;
+            let activated_us = policy::policy(&rows, view.policy_version)?.map_or(0, |row| row.since_us);
             self.compile_content_rules(&view.policy);
             let mut state = self.state();
             state.invalidate_all();
-            state.policy = view.policy.clone();
+            (state.policy, state.activated_us) = (view.policy.clone(), activated_us);
             state.processed = next;
             drop(state);
             self.version.store(view.policy_version, Ordering::Release);
