@@ -66,7 +66,7 @@ impl Incoming {
 }
 
 /// Calls a handler for each message in the account's rooms, including rooms that it joins later. Messages are handled
-/// in order within a room, and rooms are handled concurrently. The bot's own and automatic messages are skipped.
+/// in order within a room, and rooms are handled concurrently. Own, automatic and imported messages are skipped.
 ///
 /// The account's read marks are the cursors, so a bot needs no local state. After a crash, the handler may receive a
 /// message again, but [`Incoming::reply`] does not post twice.
@@ -278,7 +278,7 @@ fn ends_membership(event: &Event, person: &str) -> bool {
     (event.kind == "removed" && event.person == person) || (event.kind == "left" && event.sender == person)
 }
 
-/// A message without text has been deleted.
+/// A message without text has been deleted. Imported messages are marked as automatic.
 fn needs_handling(event: &Event, person: &str) -> bool {
     event.kind == "message" && event.sender != person && !event.automatic && !event.text.is_empty()
 }

@@ -71,7 +71,10 @@ pub(super) fn seqs(seqs: &[u64]) -> String {
 
 /// Formats an entry for auditors, who can see the text of a deleted message.
 fn entry_line(event: &Event, state: ContentState, sender: &str, person: &str) -> String {
-    let line = |event: &Event| render::event_at(event, render::zoned_time, sender, person);
+    let import = event.imported.as_ref().filter(|_| event.kind != "imported").map_or_else(String::new, |claim| {
+        format!(" [import {}, recorded {}]", claim.import_number, time(event.time.as_ref()))
+    });
+    let line = |event: &Event| render::event_at(event, render::zoned_time, sender, person) + &import;
     if event.kind == "room_created" && !event.topic.is_empty() {
         return format!("{} (topic: {})", line(event), render::printable(&event.topic));
     }
@@ -283,14 +286,14 @@ impl<'a> Printer<'a> {
                 true => user_text(&event),
                 false => hit.excerpt.iter().map(|piece| &*piece.text).collect(),
             };
-            let text = labelled(&event, text);
+            let text = labelled(&event, text) + &render::import_note(&event);
             let state = match hit.entry.as_ref().map(TalkEntry::state) {
                 _ if event.kind == "scheduled" => "scheduled",
                 Some(ContentState::Edited) => "edited",
                 Some(ContentState::Redacted) => "deleted",
                 _ => "",
             };
-            let (at, sender) = (time(event.time.as_ref()), names.show(author(&event)).to_owned());
+            let (at, sender) = (time(event.original_time().as_ref()), names.show(author(&event)).to_owned());
             vec![event.room, event.seq.to_string(), at, sender, text, state.to_owned()]
         };
         self.list(

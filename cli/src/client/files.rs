@@ -69,8 +69,9 @@ async fn list(client: &Client, output: Output, room: &str, limit: u32) -> Result
     let mut rows = Vec::new();
     for message in &messages {
         for (file, number) in message.files.iter().zip(1..) {
-            let (time, from) = (render::time_cell(message.time), names.show(&message.sender).to_owned());
-            rows.push(vec![message.seq.to_string(), number.to_string(), time, from, render::file(file)]);
+            let (time, from) = (render::time_cell(message.original_time()), names.show(&message.sender).to_owned());
+            let file = render::file(file) + &render::import_note(message);
+            rows.push(vec![message.seq.to_string(), number.to_string(), time, from, file]);
         }
     }
     render::table(&["seq", "number", "time", "from", "file"], rows)

@@ -116,7 +116,9 @@ async fn fetch_latest_version(client: &Client, room: &str, seq: u64) -> Result<O
 
 /// Formats a quote and a comment as Markdown. The quote is truncated if both would not fit into one message.
 fn format_quote(message: &Event, author: &str, link: &str, comment: &str) -> String {
-    let mut quote = format!("> [{}]({link}):", author.replace(['[', ']'], ""));
+    let source = message.imported.as_ref().map(|claim| render::messenger(&claim.source));
+    let source = source.map_or_else(String::new, |messenger| format!(" (imported from {messenger})"));
+    let mut quote = format!("> [{}]({link}){source}:", author.replace(['[', ']'], ""));
     let head_bytes = quote.len();
     let text = if message.text == render::names(&message.files) { "" } else { &message.text };
     for line in text.lines() {
@@ -136,9 +138,16 @@ fn format_quote(message: &Event, author: &str, link: &str, comment: &str) -> Str
 
 #[cfg(test)]
 mod tests {
-    use hansard_client::v1::File;
+    use hansard_client::v1::{File, Imported};
 
     use super::*;
+
+    #[test]
+    fn quote_of_imported_message_names_its_source() {
+        let imported = Some(Imported { source: "slack".into(), ..Imported::default() });
+        let message = Event { text: "hi".into(), imported, ..Event::default() };
+        assert_eq!(format_quote(&message, "Ann", "/l", ""), "> [Ann](/l) (imported from Slack):\n> hi");
+    }
 
     #[test]
     fn quote_is_formatted_and_truncated_to_message_limit() {

@@ -47,10 +47,10 @@ pub(crate) async fn run(args: &SearchArgs) -> anyhow::Result<()> {
     let titles = titles(&client, &rooms(&client, RoomFilter::Joined).await?).await;
     let rows = hits.into_iter().map(|SearchHit { event, excerpt }| {
         let event = event.unwrap_or_default();
-        let time = event.time.as_ref().map_or_else(String::new, |time| render::local_time(time.seconds));
+        let (time, note) = (render::time_cell(event.original_time()), render::import_note(&event));
         let title = titles.get(&event.room).cloned().unwrap_or(event.room);
         let text = if excerpt.is_empty() { event.text } else { excerpt.into_iter().map(|piece| piece.text).collect() };
-        vec![title, event.seq.to_string(), time, names.show(&event.sender).to_owned(), text]
+        vec![title, event.seq.to_string(), time, names.show(&event.sender).to_owned(), text + &note]
     });
     render::table(&["room", "seq", "time", "from", "text"], rows)?;
     if !request.page_token.is_empty() {

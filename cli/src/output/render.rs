@@ -97,11 +97,13 @@ pub(crate) fn event(event: &Event, sender: &str, person: &str) -> String {
 /// Like [`event`], with `time` formatting the timestamps.
 pub(crate) fn event_at(event: &Event, time: fn(i64) -> String, sender: &str, person: &str) -> String {
     let delay_reason = if event.recovered { "recovered after a failover" } else { "held for review" };
-    let held =
-        event.written.map_or_else(String::new, |at| format!(" (written {}, and {delay_reason})", time(at.seconds)));
+    let note = match event.written {
+        Some(at) if event.imported.is_none() => format!(" (written {}, and {delay_reason})", time(at.seconds)),
+        _ => import_note(event),
+    };
     let lost_since = event.lost_since.map_or_else(String::new, |at| time(at.seconds));
     let due = event.due.map_or_else(String::new, |at| time(at.seconds));
-    let time = event.time.as_ref().map_or_else(String::new, |at| time(at.seconds));
+    let time = event.original_time().map_or_else(String::new, |at| time(at.seconds));
     let sender = bold(&printable(sender));
     let reason_suffix = if event.reason.is_empty() { String::new() } else { format!(": {}", event.reason) };
     let files = event.files.iter().fold(String::new(), |all, attachment| all + " [" + &file(attachment) + "]");
@@ -147,6 +149,11 @@ pub(crate) fn event_at(event: &Event, time: fn(i64) -> String, sender: &str, per
             may_be_lost(&event.lost_office, &lost_since, &time)
         ),
         "room_restored" => format!("the room was restored; any events after {} were lost", event.target_seq),
+        "imported" => event.imported.as_ref().map_or_else(
+            || "imported history".to_owned(),
+            |claim| format!("imported history from {} (import {})", messenger(&claim.source), claim.import_number),
+        ),
+        "joined" if event.imported.is_some() => "was a member".to_owned(),
         "joined" => "joined".to_owned(),
         "left" => "left".to_owned(),
         "invited" => format!("invited {person}"),
@@ -180,7 +187,20 @@ pub(crate) fn event_at(event: &Event, time: fn(i64) -> String, sender: &str, per
         "schedule_failed" => format!("scheduled message {} was not sent{reason_suffix}", event.target_seq),
         other => format!("{other} (entry {})", event.seq),
     };
-    format!("{:>SEQ_WIDTH$} {time} {sender} {}{held}", event.seq, printable(&description))
+    format!("{:>SEQ_WIDTH$} {time} {sender} {}{note}", event.seq, printable(&description))
+}
+
+/// Returns the suffix that marks an event as imported history, or an empty string if it is not.
+pub(crate) fn import_note(event: &Event) -> String {
+    let Some(claim) = event.imported.as_ref().filter(|_| event.kind != "imported") else { return String::new() };
+    let edited = if claim.edited.is_some() && event.kind == "message" { ", edited there" } else { "" };
+    format!(" (imported from {}{edited})", messenger(&claim.source))
+}
+
+/// Returns the name of the messenger that an import's `source` identifies, such as `Slack` for `slack`.
+pub(crate) fn messenger(source: &str) -> String {
+    let mut letters = source.chars();
+    printable(&letters.next().map(|first| first.to_ascii_uppercase()).into_iter().chain(letters).collect::<String>())
 }
 
 /// Returns the sentence with which every command reports the possible data loss of a failover.
@@ -188,14 +208,14 @@ pub(crate) fn may_be_lost(office: &str, since: &str, until: &str) -> String {
     format!("messages written in the office {} between {since} and {until} may be lost", printable(office))
 }
 
-/// Returns the start of a message's text, followed by the names of its files.
+/// Returns the start of a message's text, followed by the names of its files and its [`import_note`].
 pub(crate) fn excerpt(event: &Event) -> String {
     let mut text: String = event.text.chars().take(EXCERPT_CHARS).collect();
     if text.len() < event.text.len() {
         text.push('…');
     }
     event.files.iter().for_each(|file| text += &format!(" [{}]", file.name));
-    if text.is_empty() { "(deleted)".to_owned() } else { text.trim_start().to_owned() }
+    if text.is_empty() { "(deleted)".to_owned() } else { text.trim_start().to_owned() + &import_note(event) }
 }
 
 /// Joins the file names into the text of a message that has only attachments.
@@ -301,6 +321,8 @@ pub(crate) fn warn_about_local_link(url: &str) {
 
 #[cfg(test)]
 mod tests {
+    use hansard_client::v1::Imported;
+
     use super::*;
 
     #[test]
@@ -316,6 +338,21 @@ mod tests {
         assert_eq!(event(&reply, "alice", ""), "    0  alice  yes (in reply to 7)");
         let later = Event { kind: "file".into(), seq: 7, ..Event::default() };
         assert!(event(&later, "a", "").ends_with("file (entry 7)"));
+    }
+
+    #[test]
+    fn imported_event_shows_original_time_and_source() {
+        let at = |seconds| Some(Timestamp { seconds, nanos: 0 });
+        let claim = Imported { source: "slack".into(), import_number: 4, ..Imported::default() };
+        let line = |kind: &str, written, claim: &Imported| {
+            let (kind, imported) = (kind.to_owned(), Some(claim.clone()));
+            let event = Event { kind, text: "hi".into(), time: at(90), written, imported, ..Event::default() };
+            event_at(&event, |seconds| seconds.to_string(), "ann", "")
+        };
+        assert_eq!(line("message", at(5), &claim), "    0 5 ann  hi (imported from Slack)");
+        assert_eq!(line("imported", None, &claim), "    0 90 ann imported history from Slack (import 4)");
+        let edited = Imported { edited: at(6), ..claim };
+        assert_eq!(line("message", at(5), &edited), "    0 5 ann  hi (imported from Slack, edited there)");
     }
 
     #[test]

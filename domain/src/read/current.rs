@@ -24,7 +24,7 @@ pub(super) fn message<R: Rows>(
         && entry.changed_by > 0
         && let Some(edit) = event(rows, room, entry.changed_by)?
     {
-        entry.content = with_files_of(&entry.content, edit.entry(entry.changed_by, false).content);
+        entry.content = apply_edit(&entry.content, edit.entry(entry.changed_by, false).content);
     }
     Ok(Some(entry))
 }
@@ -43,16 +43,21 @@ pub(super) fn previewed<R: Rows>(
     Ok(Some(entry))
 }
 
-/// Returns the edit's content with the message's files and `also_in_room`, since an edit changes only the text.
-fn with_files_of(message: &Bytes, edit: Bytes) -> Bytes {
-    let Content { files, also_in_room, .. } = Content::decode(message).unwrap_or_default();
-    if files.is_none() && also_in_room.is_none() {
+/// Returns the edit's content with the message's files and `also_in_room`, since an edit changes only the text. An
+/// imported message stays imported, and keeps its original time.
+fn apply_edit(message: &Bytes, edit: Bytes) -> Bytes {
+    let Content { files, also_in_room, imported, written, .. } = Content::decode(message).unwrap_or_default();
+    if edit.is_empty() || (files.is_none() && also_in_room.is_none() && imported.is_none()) {
         return edit;
     }
-    match Content::decode(&edit) {
-        Ok(content) if !edit.is_empty() => Content { files, also_in_room, ..content }.encode(),
-        _ => edit,
+    let Ok(content) = Content::decode(&edit) else { return edit };
+    let mut content = Content { files, also_in_room, ..content };
+    if imported.is_some() {
+        // An imported edit has the later claim. A reviewer or a recovery would be misread as applying to `written`.
+        content.imported = content.imported.or(imported);
+        (content.written, content.reviewer, content.recovered) = (written, None, None);
     }
+    content.encode()
 }
 
 /// Like [`message`], but returns `None` for a redacted or erased message.
@@ -63,4 +68,22 @@ pub(super) fn readable<R: Rows>(
     seq: u64,
 ) -> Result<Option<Entry>, R::Error> {
     Ok(message(rows, room, sight, seq)?.filter(|entry| !entry.content.is_empty()))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn edited_import_keeps_its_claim_and_original_time() {
+        let content = |text: &str, claim: Option<&str>, written: Option<&str>| {
+            let (imported, written) = (claim.map(str::to_owned), written.map(str::to_owned));
+            Content { imported, written, ..Content::text(text) }.encode()
+        };
+        let message = content("one", Some("first"), Some("5"));
+        assert_eq!(apply_edit(&message, content("two", None, None)), content("two", Some("first"), Some("5")));
+        let later_export = content("two", Some("second"), Some("6"));
+        assert_eq!(apply_edit(&message, later_export), content("two", Some("second"), Some("5")));
+        assert_eq!(apply_edit(&message, Bytes::new()), Bytes::new(), "an erased edit stays empty");
+    }
 }

@@ -23,11 +23,13 @@ pub struct ThreadView {
     pub replies: u64,
     /// The seq of the newest reply, or 0 if there is none.
     pub last: u64,
-    /// The time of the newest reply, in microseconds UTC.
+    /// The time of the newest reply, in microseconds UTC. For an imported reply, its original time.
     pub last_us: i64,
+    /// Whether the newest reply was imported.
+    pub last_imported: bool,
     /// The users who replied most recently, latest first, at most 5.
     pub people: Vec<PersonId>,
-    /// The number of other users' replies above the read mark, among the newest 20.
+    /// The number of other users' replies above the read mark, among the newest 20. Imported replies do not count.
     pub unread: u64,
 }
 
@@ -53,6 +55,23 @@ struct Reader<'a> {
     person: PersonId,
     sight: &'a VisibleRanges,
     mark: u64,
+    /// No entry of the room above this seq was imported.
+    last_imported: u64,
+}
+
+impl<'a> Reader<'a> {
+    fn new<R: Rows>(rows: &R, person: PersonId, room: RoomId, sight: &'a VisibleRanges) -> Result<Self, R::Error> {
+        let last_imported = super::imported::room(rows, room)?.map_or(0, |imported| imported.last_seq);
+        Ok(Self { person, sight, mark: mark::of(rows, person, room)?, last_imported })
+    }
+
+    /// Returns the original time of a reply, or `None` if it was not imported.
+    fn imported_us<R: Rows>(&self, rows: &R, room: RoomId, reply: &Reply) -> Result<Option<i64>, R::Error> {
+        if reply.seq > self.last_imported {
+            return Ok(None);
+        }
+        Ok(super::event(rows, room, reply.seq)?.filter(|row| row.is_imported()).map(|row| row.original_time_us()))
+    }
 }
 
 /// Returns the summaries of the threads that a page's messages started, by ascending seq.
@@ -76,7 +95,7 @@ pub(super) fn of_page<R: Rows>(
     if found.is_empty() {
         return Ok(Vec::new());
     }
-    let reader = Reader { person, sight, mark: mark::of(rows, person, room)? };
+    let reader = Reader::new(rows, person, room, sight)?;
     let mut threads = Vec::with_capacity(found.len());
     for (seq, thread) in found {
         threads.extend(view(rows, room, &reader, seq, &thread)?);
@@ -93,7 +112,7 @@ pub(super) fn summary<R: Rows>(
     root: u64,
 ) -> Result<Option<ThreadView>, R::Error> {
     let Some(row) = rows.get(Table::Thread, &keys::event(room, root))? else { return Ok(None) };
-    let reader = Reader { person, sight, mark: mark::of(rows, person, room)? };
+    let reader = Reader::new(rows, person, room, sight)?;
     view(rows, room, &reader, root, &expect_intact(Thread::decode(&row), Table::Thread))
 }
 
@@ -129,14 +148,22 @@ fn view<R: Rows>(
             people.push(reply.author);
         }
     }
-    let unread = |reply: &&&Reply| reply.seq > reader.mark && reply.author != reader.person;
+    let mut unread = 0;
+    for reply in latest.iter().filter(|reply| reply.seq > reader.mark && reply.author != reader.person) {
+        unread += u64::from(reader.imported_us(rows, room, reply)?.is_none());
+    }
+    let imported_us = match latest.last() {
+        Some(reply) => reader.imported_us(rows, room, reply)?,
+        None => None,
+    };
     Ok(Some(ThreadView {
         seq: root,
         replies,
         last: latest.last().map_or(0, |reply| reply.seq),
-        last_us: latest.last().map_or(0, |reply| reply.time_us),
+        last_us: imported_us.or(latest.last().map(|reply| reply.time_us)).unwrap_or(0),
+        last_imported: imported_us.is_some(),
         people,
-        unread: latest.iter().filter(unread).count() as u64,
+        unread,
     }))
 }
 

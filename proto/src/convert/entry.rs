@@ -5,11 +5,13 @@ use hansard_domain::{
     Content, Entry, File, FileState, FileStates, Kind, PersonId, RoomId, Verdict,
     content::{ids, seqs},
     hook::HookKind,
+    import::Claim,
     link_preview::LinkPreview,
 };
 
 use super::{
-    ConvertError, bytes, id_of_bytes, optional_id_of_bytes, role_of_number, text, timestamp, visibility_of_number,
+    ConvertError, bytes, clamped_timestamp, id_of_bytes, optional_id_of_bytes, role_of_number, text, timestamp,
+    visibility_of_number,
 };
 use crate::{cluster::v1 as wire, v1};
 
@@ -47,6 +49,19 @@ fn without_content(entry: &Entry) -> wire::Entry {
 impl From<LinkPreview> for v1::LinkPreview {
     fn from(LinkPreview { url, title, description, site }: LinkPreview) -> Self {
         Self { url, title, description, site }
+    }
+}
+
+impl From<Claim> for v1::Imported {
+    fn from(Claim { source, import, source_id, source_author, edited_us }: Claim) -> Self {
+        Self { source, import_number: import, source_id, source_author, edited: edited_us.map(clamped_timestamp) }
+    }
+}
+
+impl v1::Event {
+    /// Returns the time to show for the event: the original time of imported history, and `time` otherwise.
+    pub fn original_time(&self) -> Option<prost_types::Timestamp> {
+        self.written.filter(|_| self.imported.is_some()).or(self.time)
     }
 }
 
@@ -151,6 +166,10 @@ fn with_content(mut event: v1::Event, content: &[u8], files: FileStates) -> Resu
         .map(|(attached, position)| file(attached, files.of(position)))
         .collect();
     event.due = content.due_us().map(timestamp);
+    let is_imported = content.imported.is_some();
+    if is_imported {
+        event.imported = content.claim().map(v1::Imported::from);
+    }
     event.text = content.text.unwrap_or_default();
     match content.hook.as_deref().and_then(HookKind::from_name) {
         Some(kind) => (event.hook_kind, event.hook_command) = (kind.number().into(), content.name.unwrap_or_default()),
@@ -165,7 +184,8 @@ fn with_content(mut event: v1::Event, content: &[u8], files: FileStates) -> Resu
     event.mentions = ids(content.mentions.as_deref()).map(str::to_owned).collect();
     event.mention_groups = ids(content.groups.as_deref()).map(str::to_owned).collect();
     event.mention_all = content.all.is_some();
-    event.automatic = content.automatic.is_some();
+    // Bots that predate imports must not answer history.
+    event.automatic = content.automatic.is_some() || is_imported;
     event.call = content.call.is_some();
     // A reply whose thread was lost in a failover becomes a plain message, and keeps its content.
     event.also_in_room = content.also_in_room.is_some() && event.thread_seq > 0;
@@ -173,7 +193,8 @@ fn with_content(mut event: v1::Event, content: &[u8], files: FileStates) -> Resu
     event.recovered = content.recovered.is_some();
     event.lost_office = content.lost_office.unwrap_or_default();
     event.lost_since = content.lost_since.and_then(|time_us| time_us.parse().ok()).map(timestamp);
-    event.written = content.recovered.or(content.written).and_then(|time_us| time_us.parse().ok()).map(timestamp);
+    let written = if is_imported { content.written } else { content.recovered.or(content.written) };
+    event.written = written.and_then(|time_us| time_us.parse().ok()).map(timestamp);
     event.gone_seqs = content.gone.as_deref().and_then(seqs).unwrap_or_default();
     event.file_verdict = content.verdict.as_deref().and_then(Verdict::read).map(file_verdict);
     if let Some(previews) = content.previews.as_deref().and_then(LinkPreview::parse_all) {
@@ -321,6 +342,26 @@ mod tests {
         let shown = event_from_wire(RoomId::default(), &entry).unwrap();
         assert_eq!((shown.hook_kind(), shown.name.as_str()), (v1::HookKind::Command, ""));
         assert_eq!((shown.hook_command.as_str(), shown.hook_host.as_str()), ("deploy", "ci.example.com"));
+    }
+
+    #[test]
+    fn imported_message_shows_its_claim_and_original_time() {
+        let (source, source_id, source_author) = ("slack".to_owned(), "5.000001".to_owned(), "U1".to_owned());
+        let claim = Claim { source, import: 7, source_id, source_author, edited_us: Some(6_000_000) };
+        let held = Content { written: Some("5000000".into()), ..Content::text("hello") };
+        let shown = |content: &Content| {
+            let (kind, content) = (Kind::Message.number().into(), content.encode());
+            let entry = wire::Entry { seq: 5, time_us: 9_000_000, kind, content, ..wire::Entry::default() };
+            event_from_wire(RoomId::default(), &entry).unwrap()
+        };
+        let message = shown(&Content { imported: Some(claim.format()), ..held.clone() });
+        let imported = message.imported.clone().unwrap();
+        assert_eq!((&*imported.source, imported.import_number, &*imported.source_author), ("slack", 7, "U1"));
+        assert_eq!((&*imported.source_id, imported.edited), ("5.000001", Some(timestamp(6_000_000))));
+        assert_eq!((message.original_time(), message.time), (Some(timestamp(5_000_000)), Some(timestamp(9_000_000))));
+        assert!(message.automatic);
+        let held = shown(&held);
+        assert_eq!((held.original_time(), held.imported, held.automatic), (held.time, None, false));
     }
 
     #[test]

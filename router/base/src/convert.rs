@@ -68,6 +68,8 @@ pub fn thread(of: edge::ThreadView) -> v1::Thread {
         last_time: (of.last_seq > 0).then(|| timestamp(of.last_us)),
         people: of.people.iter().map(person_text).collect(),
         unread: of.unread,
+        // Nodes that answer in this form predate imports.
+        last_imported: false,
     }
 }
 

@@ -101,7 +101,7 @@ def log_failure(message: Message, error: BaseException) -> None:
 
 
 async def serve_bot(client: Client, handler: Handler, *, on_error: ErrorHandler = log_failure) -> None:
-    """Calls `handler` for each message from another user in the account's rooms, except for automatic messages.
+    """Calls `handler` for each message from another user in the account's rooms, unless automatic or imported.
 
     Each room's messages are handled in order, and rooms run concurrently. A handler that raises an exception is tried
     three times. Then `on_error`, which may be async, is called, and the room continues with its next message.

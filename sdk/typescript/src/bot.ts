@@ -46,7 +46,8 @@ export interface BotOptions {
 
 /**
  * Calls `handler` for each message in the account's current and future rooms, in order per room, and skips the
- * account's own and automatic messages. Rejects when the client ends, or if the account may not list its rooms.
+ * account's own, automatic and imported messages. Rejects when the client ends, or if the account may not list its
+ * rooms.
  */
 export function runBot(client: Client, handler: Handler, { onError = logError }: BotOptions = {}): Promise<never> {
   return new Bot(client, handler, onError).run();

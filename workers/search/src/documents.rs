@@ -35,7 +35,7 @@ pub(crate) struct Fields {
     /// The seq of the edit that this text is from; absent for the message's original text. A text that only auditors
     /// may find has its own seq here.
     pub(crate) edit: Field,
-    /// When the message was sent, in Unix microseconds.
+    /// When the message was sent, in Unix microseconds. For imported history, the original time.
     pub(crate) time: Field,
 }
 
@@ -90,7 +90,7 @@ pub(crate) struct TextVersion {
     pub(crate) seq: u64,
     /// The seq of the edit that this text is from.
     pub(crate) edit: Option<u64>,
-    /// The entry's time, in Unix microseconds.
+    /// The entry's time, or the original time of imported history, in Unix microseconds.
     pub(crate) time_us: i64,
     sender: PersonId,
     is_audit_only: bool,
@@ -117,11 +117,14 @@ impl TextVersion {
         if content.text.is_none() && (sender == PersonId::SYSTEM || content.typed().all(str::is_empty)) {
             return None;
         }
+        let written = content.written.as_deref().filter(|_| header.is_imported());
+        // Sort keys require times that are not negative.
+        let original_us = written.and_then(|time_us| time_us.parse::<i64>().ok()).map(|time_us| time_us.max(0));
         Some(Self {
             room,
             seq,
             edit,
-            time_us: header.time_us,
+            time_us: original_us.unwrap_or(header.time_us),
             sender,
             is_audit_only: edit.is_none() && !header.kind.is_message(),
             content,

@@ -27,6 +27,10 @@ const WRITER_MEMORY_BYTES: usize = 32 << 20;
 /// The amount of uncommitted text that forces a commit. The writer's own queue limits only the number of documents.
 const MAX_UNCOMMITTED_BYTES: usize = 32 << 20;
 
+/// What a text adds to the uncommitted bytes besides its own size, for its entry in `State::originals`. This bounds
+/// that map when an import delivers many short texts.
+const TEXT_OVERHEAD_BYTES: usize = 128;
+
 /// How long a new text waits to be committed together with others.
 const COMMIT_DELAY: Duration = Duration::from_millis(500);
 
@@ -163,7 +167,7 @@ impl Index {
                 if version.edit.is_none() {
                     state.originals.insert((version.room, version.seq), original);
                 }
-                state.uncommitted_bytes += version.weight();
+                state.uncommitted_bytes += version.weight() + TEXT_OVERHEAD_BYTES;
                 state.writer.add_document(version.document(&self.fields, original))?;
                 self.mark_uncommitted(&mut state);
             }

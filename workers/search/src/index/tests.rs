@@ -3,7 +3,8 @@ use std::time::{Duration, Instant};
 use hansard_domain::read::RecordEntry;
 use hansard_domain::record::Header;
 use hansard_domain::{
-    Body, Content, ContentState, Envelope, Interval, Kind, PersonId, RequestId, RoomId, Salt, ShardId, VisibleRanges,
+    Body, Content, ContentState, Envelope, Interval, Kind, PersonId, RequestId, RoomId, RuleId, Salt, ShardId,
+    VisibleRanges,
 };
 use hansard_proto::cluster::v1::Search;
 use hansard_proto::convert::bytes;
@@ -87,6 +88,32 @@ fn index_is_kept_when_its_part_grows_and_deleted_when_it_loses_a_shard() {
         assert_eq!(find(&index, &all_rooms(), &search(&["merger"])).len(), hits);
         assert_eq!(index.next(SHARD), hits as u64, "a shard that returns is read from its first entry");
     }
+}
+
+#[test]
+fn imported_messages_are_ordered_and_filtered_by_original_time() {
+    let (folder, mut record) = (tempfile::tempdir().unwrap(), Record::default());
+    let written = |time_us: i64| Content { written: Some(time_us.to_string()), ..Content::text("plan") };
+    record.post(HR, ANN, "unrelated");
+    record.post(OPS, ANN, "plan");
+    for time_us in [300, 100] {
+        record.add(Kind::Message, OPS, BOB, &written(time_us)).rule = RuleId::OperatorsImport as u16;
+    }
+    // A message that was held for review counts from its release, and an edit keeps the time of its message.
+    record.add(Kind::Message, OPS, ANN, &written(200));
+    record.add(Kind::Edit, OPS, BOB, &Content::text("revised")).target = Some(3);
+    let index = Index::open(folder.path(), "c").unwrap();
+    for entry in record.entries.chunks(1) {
+        index.add(SHARD, entry).unwrap();
+        index.commit().unwrap();
+    }
+    assert_eq!(find(&index, &all_rooms(), &search(&["plan"])), [4, 1, 2, 3].map(|seq| (0x10, seq)));
+    for word in ["plan", "revised"] {
+        let early = SearchQuery { until_us: 250, ..SearchQuery::read(&search(&[word])).unwrap() };
+        let seqs: Vec<u64> = index.find(&early, &all_rooms(), 10).unwrap().iter().map(|hit| hit.seq).collect();
+        assert_eq!(seqs, [3]);
+    }
+    assert_eq!(index.searched_us(), 5_000, "progress follows the audit log's time");
 }
 
 #[test]

@@ -84,6 +84,7 @@ fn thread(of: &read::ThreadView) -> v1::Thread {
         last_time: (of.last > 0).then(|| timestamp(of.last_us)),
         people: of.people.iter().map(ToString::to_string).collect(),
         unread: of.unread,
+        last_imported: of.last_imported,
     }
 }
 
