@@ -12,7 +12,7 @@ from google.protobuf.message import DecodeError, Message
 from hansard import v1
 from hansard._backoff import Backoff
 from hansard._connection import Connection
-from hansard._errors import Failure, HansardError, InvalidError, RefusedError, UnknownOutcomeError
+from hansard._errors import UNSTORED_REASONS, Failure, HansardError, InvalidError, RefusedError, UnknownOutcomeError
 
 # The limits of a router. See docs/integrate/limits.md.
 MAX_CALLS_IN_FLIGHT = 64
@@ -74,6 +74,8 @@ class Caller:
                 raise unknown_outcome(Failure(str(ended)), request_id) from ended
             ended.request_id = request_id
             raise
+        if may_have_committed and request_id and failure.reason in UNSTORED_REASONS:
+            raise unknown_outcome(failure, request_id)
         raise failure.error(RefusedError, request_id)
 
 

@@ -18,6 +18,8 @@ UNKNOWN_OUTCOME_CODES = frozenset(
         code_pb2.UNKNOWN,
     }
 )
+# Shards do not store these refusals, so they say nothing about an earlier attempt. See docs/integrate/errors.md.
+UNSTORED_REASONS = frozenset({"LEVEL_TOO_LOW", "NOT_FOUNDED", "ROOM_CLOSED", "TOO_MANY_TODAY"})
 
 
 class HansardError(Exception):

@@ -51,6 +51,27 @@ class CallsTest(RouterTest):
         error = raised.exception
         self.assertEqual((error.reason, error.code, error.metadata), ("TOO_MANY_TODAY", 8, {"note": "a note"}))
 
+    async def test_unstored_refusal_after_an_unknown_attempt_is_unknown_for_writes(self) -> None:
+        client, peer = await self.connect()
+        unknown = status(code_pb2.UNAVAILABLE, "OUTCOME_UNKNOWN")
+        throttled = status(code_pb2.RESOURCE_EXHAUSTED, "OVERLOADED", retry=True)
+        for earlier, reason, expected in [
+            (unknown, "LEVEL_TOO_LOW", hansard.UnknownOutcomeError),
+            (unknown, "NOT_MEMBER", hansard.RefusedError),
+            (throttled, "LEVEL_TOO_LOW", hansard.RefusedError),
+        ]:
+            sending = self.start(client.send(ROOM, "text"))
+            await peer.answer(v1.SendMessageRequest, earlier)
+            request = await peer.answer(v1.SendMessageRequest, status(code_pb2.FAILED_PRECONDITION, reason))
+            with self.assertRaises(expected) as raised:
+                await sending
+            self.assertEqual((raised.exception.reason, raised.exception.request_id), (reason, request.request_id))
+        reading = self.start(client.api.get_room(room=ROOM))
+        await peer.answer(v1.GetRoomRequest, unknown)
+        await peer.answer(v1.GetRoomRequest, status(code_pb2.FAILED_PRECONDITION, "LEVEL_TOO_LOW"))
+        with self.assertRaises(hansard.RefusedError):
+            await reading
+
     async def test_close_makes_only_sent_writes_unknown(self) -> None:
         client, peer = await self.connect()
         sends = [self.start(client.send(ROOM, "text")) for _ in range(MAX_CALLS_IN_FLIGHT + 1)]

@@ -2,7 +2,15 @@
 import { type DescMessage, fromBinary, type MessageShape } from '@bufbuild/protobuf';
 import type { Any } from '@bufbuild/protobuf/wkt';
 import type { EncodedRequest } from './encode.js';
-import { type Fault, faultOf, HansardError, isRetryable, refusal } from './errors.js';
+import {
+  type Fault,
+  faultOf,
+  HansardError,
+  isRetryable,
+  isUnknownOutcome,
+  isUnstoredRefusal,
+  refusal,
+} from './errors.js';
 import type { Reply } from './gen/hansard/v1/session_pb.js';
 import type { Link } from './link.js';
 import { backoffMs, type Timer } from './time.js';
@@ -26,6 +34,8 @@ interface Call extends EncodedRequest {
   resolve(body: Any): void;
   reject(error: HansardError): void;
   attempts: number;
+  /** Whether an earlier attempt ended with an unknown outcome, and so may still be committed. */
+  inDoubt?: boolean;
   lastFault?: Fault;
   deadline?: Timer;
   retry?: Timer;
@@ -75,6 +85,7 @@ export class Calls {
 
   down(): void {
     this.#isOnline = false;
+    for (const call of this.#inFlight.values()) call.inDoubt = true;
     this.#inFlight.clear();
     for (const call of this.#pending) clearTimeout(call.retry);
     this.#ready = new Set(this.#pending);
@@ -100,9 +111,13 @@ export class Calls {
   }
 
   #onFault(call: Call, fault: Fault): void {
+    call.lastFault = fault;
     if (isRetryable(fault)) {
-      call.lastFault = fault;
+      call.inDoubt ||= isUnknownOutcome(fault);
       call.retry = setTimeout(() => this.#enqueue(call), backoffMs(call.attempts - 1, fault.retryMs));
+    } else if (call.inDoubt && call.requestId !== undefined && isUnstoredRefusal(fault)) {
+      const why = `a retry was refused (${fault.reason}), but an earlier attempt may still take effect`;
+      this.#settle(call).reject(unknownOutcome(call, why));
     } else {
       this.#settle(call).reject(refusal(fault, call.requestId));
     }

@@ -58,6 +58,7 @@ const RESOURCE_EXHAUSTED = 8;
 export const UNAUTHENTICATED = 16;
 /** CANCELLED, UNKNOWN, DEADLINE_EXCEEDED, ABORTED, INTERNAL and UNAVAILABLE. */
 const UNKNOWN_OUTCOMES: readonly number[] = [1, UNKNOWN, 4, 10, 13, 14];
+const UNSTORED = new Set<string | undefined>(['LEVEL_TOO_LOW', 'NOT_FOUNDED', 'ROOM_CLOSED', 'TOO_MANY_TODAY']);
 
 export function faultOf(status: Status | undefined): Fault {
   const fault: Fault = { code: status?.code ?? UNKNOWN, message: status?.message ?? 'the router gave no reason' };
@@ -80,6 +81,16 @@ export function faultOf(status: Status | undefined): Fault {
 export function isRetryable({ code, retryMs }: Fault): boolean {
   if (code === RESOURCE_EXHAUSTED) return retryMs !== undefined;
   return code === UNAUTHENTICATED || UNKNOWN_OUTCOMES.includes(code);
+}
+
+/** Whether the attempt may have taken effect. */
+export function isUnknownOutcome({ code }: Fault): boolean {
+  return UNKNOWN_OUTCOMES.includes(code);
+}
+
+/** Whether shards do not store this refusal, so that it says nothing about an earlier attempt. */
+export function isUnstoredRefusal({ reason }: Fault): boolean {
+  return UNSTORED.has(reason);
 }
 
 /** Converts a final status to an error. */

@@ -29,6 +29,25 @@ test('an exhausted quota without a retry delay is a refusal', async t => {
   await assert.rejects(created, { kind: 'refused', reason: 'TOO_MANY_TODAY', code: 8 });
 });
 
+test('an unstored refusal after an unknown attempt leaves the outcome of a write unknown', async t => {
+  const { client, peer } = await session(t);
+  for (const [earlier, reason, kind] of [
+    [status(14, 'OUTCOME_UNKNOWN'), 'LEVEL_TOO_LOW', 'unknown'],
+    [status(14, 'OUTCOME_UNKNOWN'), 'NOT_MEMBER', 'refused'],
+    [status(8, 'OVERLOADED', 1), 'LEVEL_TOO_LOW', 'refused'],
+  ] as const) {
+    const sent = client.send(ROOM, 'hello');
+    (await peer.expectCall(sendMessage)).fail(earlier);
+    const retry = await peer.expectCall(sendMessage);
+    retry.fail(status(9, reason));
+    await assert.rejects(sent, { kind, reason, requestId: retry.request.requestId });
+  }
+  const read = client.call(getRoom, { room: ROOM });
+  (await peer.expectCall(getRoom)).fail(status(14, 'OUTCOME_UNKNOWN'));
+  (await peer.expectCall(getRoom)).fail(status(9, 'LEVEL_TOO_LOW'));
+  await assert.rejects(read, { kind: 'refused', reason: 'LEVEL_TOO_LOW' });
+});
+
 test('a request object that is used twice gets two request ids', async t => {
   const { client, peer } = await session(t);
   const request = create(CreateRoomRequestSchema, { name: 'twin' });

@@ -23,3 +23,42 @@ test('refuseAll cancels a user’s queued, in-flight and retrying calls', async 
   t.mock.timers.tick(5000);
   assert.deepEqual(sentMethods, ['hansard.v1.A/Refused', 'hansard.v1.A/UnderWay']);
 });
+
+test('an unstored refusal is final, unless an earlier attempt of a change may be committed', async t => {
+  t.mock.timers.enable({ apis: ['setTimeout'] });
+  let id = '';
+  const calls = new Calls(
+    ({ call }) => {
+      id = call?.id ?? '';
+      return true;
+    },
+    () => undefined,
+  );
+  const fail = (code: number, reason: string) => {
+    calls.onReply({ id, status: { code, details: [{ '@type': 'google.rpc.ErrorInfo', reason }] } });
+    t.mock.timers.tick(3000);
+  };
+  const hasCode = (code: number) => (error: unknown) => error instanceof Refused && error.fault.code === code;
+  calls.begin();
+
+  const first = calls.call('A/Change', { requestId: 'a' });
+  fail(9, 'LEVEL_TOO_LOW');
+  await assert.rejects(first, hasCode(9));
+
+  const read = calls.call('A/Read', {});
+  fail(14, 'OUTCOME_UNKNOWN');
+  fail(9, 'LEVEL_TOO_LOW');
+  await assert.rejects(read, hasCode(9));
+
+  const committed = calls.call('A/Change', { requestId: 'b' });
+  fail(14, 'OUTCOME_UNKNOWN');
+  fail(9, 'LEVEL_TOO_LOW');
+  calls.onReply({ id });
+  assert.deepEqual(await committed, {});
+
+  const unknown = calls.call('A/Change', { requestId: 'c' });
+  calls.pause();
+  calls.begin();
+  for (let attempt = 0; attempt <= 12; attempt++) fail(8, 'TOO_MANY_TODAY');
+  await assert.rejects(unknown, hasCode(14));
+});
