@@ -1,10 +1,23 @@
 // Calls over the session. Each call is retried until its outcome is known, even across reconnects. That is safe,
 // because reads are idempotent and every change carries a request id.
 import type { ConnectRequestJson, ReplyJson } from '../gen/hansard/v1/session_pb.ts';
-import { type Fault, faultOf, isRetryable, NOTICE, OFFICE_ISOLATED, Refused, UNAUTHENTICATED } from './fault.ts';
+import {
+  type Fault,
+  faultOf,
+  isRetryable,
+  NOTICE,
+  OFFICE_ISOLATED,
+  Refused,
+  UNAUTHENTICATED,
+  UNAVAILABLE,
+  UNKNOWN_OUTCOME,
+  UNSTORED,
+} from './fault.ts';
 
 /** Stays below the router's limit of 64 concurrent calls per session. */
 const MAX_IN_FLIGHT = 48;
+/** How often a change is retried after an unstored refusal, to find out whether an earlier attempt was committed. */
+const MAX_RECHECKS = 12;
 /** Methods that accept a stale response if a room is unreachable. */
 const STALE_READ_METHODS =
   /\/(GetRoom|SyncRooms|List(?:Rooms|Members|History|Unread|Thread|Pins|Mentions|Inbox|Saved))$/;
@@ -17,6 +30,8 @@ interface PendingCall {
   resolve(body: never): void;
   reject(error: Refused): void;
   tries: number;
+  /** The remaining retries after unstored refusals. Set once an attempt has ended with an unknown outcome. */
+  rechecks?: number;
   /** Fail on a transient error instead of retrying. */
   once: boolean;
   onRetry: ((fault: Fault) => void) | undefined;
@@ -56,6 +71,7 @@ export class Calls {
   /** Called when the session ends. Calls in flight are queued at the front for the next session. */
   pause(): void {
     this.up = false;
+    for (const pending of this.inFlight.values()) pending.rechecks = MAX_RECHECKS;
     this.queue.unshift(...this.inFlight.values());
     this.inFlight.clear();
   }
@@ -85,6 +101,11 @@ export class Calls {
     if (fault.reason === NOTICE) {
       this.queue.unshift(pending);
       return this.halted();
+    }
+    if (UNKNOWN_OUTCOME.has(fault.code)) pending.rechecks = MAX_RECHECKS;
+    else if (pending.rechecks !== undefined && 'requestId' in pending.body && UNSTORED.test(fault.reason)) {
+      fault.code = UNAVAILABLE;
+      if (!pending.rechecks--) return pending.reject(new Refused(fault));
     }
     // In an isolated office, fail a call only on its first attempt, because only then is it known to have had no
     // effect.
