@@ -8,9 +8,13 @@ use crate::{json, rich_text};
 
 /// Adds the blocks, and returns whether all of them are of a known type.
 pub(crate) fn convert(blocks: &Value, document: &mut Document<'_>) -> bool {
+    convert_all(json::items(blocks), document)
+}
+
+pub(crate) fn convert_all(blocks: &[Value], document: &mut Document<'_>) -> bool {
     let mut is_complete = true;
     let start = document.size();
-    for block in json::items(blocks) {
+    for block in blocks {
         let kind = json::string(&block["type"]);
         // A blank line is wider than the gap between two messages, so only a header gets one.
         if document.size() > start && kind == "header" {

@@ -89,6 +89,8 @@ pub(crate) struct Document<'a> {
     pub(crate) truncated: bool,
     /// Whether `@channel` in ordinary text is a mention, as `<!channel>` always is.
     pub(crate) links_names: bool,
+    /// Whether Slack itself wrote the text, so that angle brackets always enclose a link or a reference.
+    pub(crate) is_from_slack: bool,
     pub(crate) mentions_everyone: bool,
     pub(crate) mentioned: Vec<String>,
     /// An emoji to put before the next line.
@@ -106,6 +108,7 @@ impl<'a> Document<'a> {
             lines: Vec::new(),
             truncated: false,
             links_names: true,
+            is_from_slack: false,
             mentions_everyone: false,
             mentioned: Vec::new(),
             marker: None,

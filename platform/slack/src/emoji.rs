@@ -1,5 +1,6 @@
 //! Slack's emoji short codes, and the emoji that stand for the colour of an attachment.
 
+use std::borrow::Cow;
 use std::collections::HashMap;
 use std::sync::LazyLock;
 
@@ -16,6 +17,23 @@ const SKIN_TONES: [(&str, &str); 5] = [
     ("skin-tone-5", "\u{1f3fe}"),
     ("skin-tone-6", "\u{1f3ff}"),
 ];
+/// Mattermost's suffixes for the skin tones. One that is the end of another comes after it.
+const TONE_SUFFIXES: [(&str, &str); 5] = [
+    ("_medium_light_skin_tone", "skin-tone-3"),
+    ("_medium_dark_skin_tone", "skin-tone-5"),
+    ("_light_skin_tone", "skin-tone-2"),
+    ("_medium_skin_tone", "skin-tone-4"),
+    ("_dark_skin_tone", "skin-tone-6"),
+];
+/// Common short codes that the web client's table has under another name.
+const ALIASES: [(&str, &str); 6] = [
+    ("hugs", "hugging_face"),
+    ("robot", "robot_face"),
+    ("rofl", "rolling_on_the_floor_laughing"),
+    ("roll_eyes", "face_with_rolling_eyes"),
+    ("simple_smile", "slightly_smiling_face"),
+    ("thinking", "thinking_face"),
+];
 
 static SHORT_CODES: LazyLock<HashMap<String, String>> = LazyLock::new(|| {
     let groups: Value = serde_json::from_str(TABLE).unwrap_or_default();
@@ -30,6 +48,38 @@ static SHORT_CODES: LazyLock<HashMap<String, String>> = LazyLock::new(|| {
 
 pub(crate) fn named(short_code: &str) -> Option<&'static str> {
     SHORT_CODES.get(short_code).map(String::as_str)
+}
+
+/// Returns the emoji for a short code of Slack or Mattermost, which may end with a skin tone.
+pub(crate) fn resolve(short_code: &str) -> Option<Cow<'static, str>> {
+    let (name, tone) = short_code
+        .split_once("::")
+        .or_else(|| TONE_SUFFIXES.iter().find_map(|(suffix, tone)| Some((short_code.strip_suffix(suffix)?, *tone))))
+        .unwrap_or((short_code, ""));
+    let emoji = named(name)
+        .or_else(|| named(&name.replace('_', "-")))
+        .or_else(|| named(ALIASES.iter().find(|(alias, _)| *alias == name)?.1))?;
+    let modifier = SKIN_TONES.iter().find(|(code, _)| *code == tone).map(|(_, modifier)| modifier);
+    // As in the web client, only an emoji that shows one person or hand takes a skin tone.
+    let mut bases = emoji.match_indices(has_skin);
+    Some(match (modifier, bases.next(), bases.next()) {
+        (Some(modifier), Some((at, base)), None) => {
+            let (start, end) = emoji.split_at(at + base.len());
+            Cow::Owned([start, modifier, end.trim_start_matches('\u{fe0f}')].concat())
+        }
+        _ => Cow::Borrowed(emoji),
+    })
+}
+
+/// Whether a character has the Unicode property `Emoji_Modifier_Base`.
+fn has_skin(c: char) -> bool {
+    matches!(u32::from(c),
+        0x261d | 0x26f9 | 0x270a..=0x270d | 0x1f385 | 0x1f3c2..=0x1f3c4 | 0x1f3c7 | 0x1f3ca..=0x1f3cc
+        | 0x1f442..=0x1f443 | 0x1f446..=0x1f450 | 0x1f466..=0x1f478 | 0x1f47c | 0x1f481..=0x1f483 | 0x1f485..=0x1f487
+        | 0x1f48f | 0x1f491 | 0x1f4aa | 0x1f574..=0x1f575 | 0x1f57a | 0x1f590 | 0x1f595..=0x1f596 | 0x1f645..=0x1f647
+        | 0x1f64b..=0x1f64f | 0x1f6a3 | 0x1f6b4..=0x1f6b6 | 0x1f6c0 | 0x1f6cc | 0x1f90c | 0x1f90f | 0x1f918..=0x1f91f
+        | 0x1f926 | 0x1f930..=0x1f939 | 0x1f93c..=0x1f93e | 0x1f977 | 0x1f9b5..=0x1f9b6 | 0x1f9b8..=0x1f9b9 | 0x1f9bb
+        | 0x1f9cd..=0x1f9cf | 0x1f9d1..=0x1f9dd | 0x1fac3..=0x1fac5 | 0x1faf0..=0x1faf8)
 }
 
 /// Returns the circle nearest in hue to a named or hexadecimal colour. Greys carry no meaning, and have none.

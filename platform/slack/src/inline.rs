@@ -120,8 +120,10 @@ impl<'p, 'd> Parser<'p, 'd> {
         if length == 0 || after.starts_with(|c: char| c.is_ascii_alphanumeric()) {
             return None;
         }
-        self.literal(emoji::named(&rest[1..=length])?);
-        Some(length + 2)
+        let toned = after.strip_prefix(":skin-tone-").is_some_and(|tone| tone.get(1..2) == Some(":"));
+        let end = 1 + length + if toned { "::skin-tone-2".len() } else { 0 };
+        self.literal(&emoji::resolve(&rest[1..end])?);
+        Some(end + 1)
     }
 
     fn everyone(&mut self, rest: &str) -> Option<usize> {
@@ -156,6 +158,13 @@ impl<'p, 'd> Parser<'p, 'd> {
             Some(("!", word)) if EVERYONE.contains(&word) => self.document.everyone(word),
             // Dates and groups come with a label for clients that cannot resolve them.
             Some(("!", _)) if !label.is_empty() => Span::text(&decode_entities(label)),
+            Some(("!", group)) if self.document.is_from_slack && group.starts_with("subteam^") => {
+                Span::text(&group.replace("subteam^", "@"))
+            }
+            // A link with another scheme, such as `tel:`, becomes text.
+            _ if self.document.is_from_slack && target.contains(':') && scheme_length(target).is_none() => {
+                Span::text(&decode_entities(if label.is_empty() { target } else { label }))
+            }
             _ => self.link(label, target)?,
         };
         self.push(span);

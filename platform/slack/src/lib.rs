@@ -2,7 +2,8 @@
 //!
 //! The body may be in the format of Slack, Mattermost, Alertmanager or GitHub. Any other JSON becomes a code block,
 //! because a refusal would lose an alert. `body` decodes the request, one module per format fills a `Document`, and
-//! `markdown` writes it. Time and memory are linear in the size of the body.
+//! `markdown` writes it. Time and memory are linear in the size of the body. [`history`] converts the messages of an
+//! export with the same parts.
 
 mod alertmanager;
 mod attachments;
@@ -12,6 +13,7 @@ mod document;
 mod emoji;
 mod escape;
 mod github;
+pub mod history;
 mod inline;
 mod json;
 mod markdown;
@@ -127,7 +129,7 @@ pub fn parse(body: &[u8], options: &Options<'_>) -> Result<Message, Error> {
     message(&body.value, document)
 }
 
-/// Converts a body that is already parsed, such as a message from a Slack export.
+/// Converts a body that is already parsed.
 pub fn convert(body: &Value, options: &Options<'_>) -> Result<Message, Error> {
     message(body, Document::new(*options))
 }

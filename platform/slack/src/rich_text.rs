@@ -67,7 +67,7 @@ fn reference(element: &Value, document: &mut Document<'_>) -> Span {
         "channel" => document.channel(field("channel_id"), ""),
         "broadcast" => document.everyone(field("range")),
         "usergroup" => Span::text(&format!("@{}", field("usergroup_id"))),
-        "emoji" => Span::text(emoji::named(field("name")).unwrap_or(&format!(":{}:", field("name")))),
+        "emoji" => Span::text(&emoji::resolve(field("name")).unwrap_or_else(|| format!(":{}:", field("name")).into())),
         _ => {
             let text = ["text", "fallback", "value", "timestamp"].iter().find_map(|name| json::text(&element[*name]));
             Span::text(&text.unwrap_or_default())

@@ -2,6 +2,7 @@
 
 mod adapters;
 mod bodies;
+mod history;
 mod layout;
 mod limits;
 mod text;
