@@ -10,7 +10,7 @@ const INPUTS: u64 = 30_000;
 const SEED: u64 = 1;
 
 /// The targets whose checks are expensive, with their smaller numbers of inputs.
-const COSTLY: [(&str, u64); 7] = [
+const COSTLY: [(&str, u64); 10] = [
     ("token/jwt", 4_000),
     ("storage/log-segment", 2_000),
     ("history/files", 300),
@@ -18,6 +18,9 @@ const COSTLY: [(&str, u64); 7] = [
     ("files/containers", 2_000),
     ("webhook/body", 10_000),
     ("webhook/text", 10_000),
+    ("import/slack", 2_000),
+    ("import/mattermost", 2_000),
+    ("import/archive", 2_000),
 ];
 
 // Promise bad-input-is-refused: No input from the network or a disk is misread, costs more than its size warrants, or

@@ -7,13 +7,14 @@ use crate::{finding::Finding, tree::Tree};
 
 /// Each crate, by the last component of its folder, with the workspace crates that it may depend on. Crates under
 /// `tests/` use [`TESTS`] instead.
-const LAYERS: [(&str, &[&str]); 34] = [
+const LAYERS: [(&str, &[&str]); 35] = [
     ("allocator", &[]),
     ("domain", &[]),
     ("failpoint", &[]),
     ("text", &[]),
     ("zip", &[]),
     ("slack", &[]),
+    ("import", &["slack"]),
     ("egress", &["text"]),
     ("runtime", &["text"]),
     ("web", &[]),
@@ -63,10 +64,12 @@ const LAYERS: [(&str, &[&str]); 34] = [
             "client",
             "digest",
             "domain",
+            "egress",
             "evidence",
             "export",
             "failpoint",
             "files",
+            "import",
             "loadtest",
             "node",
             "objects",
@@ -93,6 +96,7 @@ const TESTS: &[&str] = &[
     "domain",
     "evidence",
     "failpoint",
+    "import",
     "loadtest",
     "node",
     "patience",

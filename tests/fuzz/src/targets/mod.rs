@@ -7,6 +7,7 @@ mod damage;
 mod domain;
 mod files;
 mod history;
+mod import;
 mod json;
 mod previews;
 mod router;
@@ -36,6 +37,7 @@ pub fn all() -> Vec<Target> {
         &config::TARGETS,
         &history::TARGETS,
         &files::TARGETS,
+        &import::TARGETS,
     ]
     .concat()
 }
