@@ -267,7 +267,7 @@ impl<'a> Printer<'a> {
             let place = message.place.clone().unwrap_or_default();
             let text = event(message).map_or_else(
                 || "(not in your scopes, or erased)".to_owned(),
-                |event| labelled(&event, user_text(&event)),
+                |event| labelled(&event, user_text(&event)) + &render::import_note(&event),
             );
             let sender = event(message).map_or_else(String::new, |event| names.show(author(&event)).to_owned());
             vec![place.room, place.seq.to_string(), sender, text, message.tags.join(", "), message.note.clone()]

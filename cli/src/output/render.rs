@@ -155,6 +155,7 @@ pub(crate) fn event_at(event: &Event, time: fn(i64) -> String, sender: &str, per
         ),
         "joined" if event.imported.is_some() => "was a member".to_owned(),
         "joined" => "joined".to_owned(),
+        "left" if event.imported.is_some() => "took part".to_owned(),
         "left" => "left".to_owned(),
         "invited" => format!("invited {person}"),
         "removed" => format!("removed {person}{reason_suffix}"),

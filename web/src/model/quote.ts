@@ -12,6 +12,8 @@ export interface Quoted {
   files?: readonly FileJson[] | undefined;
   /** When and where a forwarded message was written. The name is left out if the recipients should not learn it. */
   source?: { time: number; roomName?: string | undefined };
+  /** The name of the messenger from which the message was imported. */
+  messenger?: string | undefined;
 }
 
 export interface QuoteHead {
@@ -19,10 +21,11 @@ export interface QuoteHead {
   href: string;
   roomName?: string | undefined;
   time?: number | undefined;
+  messenger?: string | undefined;
 }
 
 /** What follows the author's link. It is the same in all languages, and readable in clients that do not parse it. */
-const SOURCE = /^(?: \((?:#(.+), )?(\d{4}-\d\d-\d\d) (\d\d:\d\d) UTC\))?:(?:\n|$)/;
+const SOURCE = /^(?: \((?:#(.+), )?(\d{4}-\d\d-\d\d) (\d\d:\d\d) UTC\))?(?: \(imported from ([A-Za-z]+)\))?:(?:\n|$)/;
 
 /** Escapes the marks in a name, if they would take effect. */
 const literal = (name: string): string =>
@@ -42,11 +45,11 @@ export function splitQuote([first, ...others]: Block[]): [head: QuoteHead, block
   if (link?.kind !== 'link') return undefined;
   const end = inlines.findIndex(inline => inline.kind === 'text' && inline.text.includes('\n'));
   const line = wordsOf(end < 0 ? inlines : inlines.slice(0, end + 1));
-  const [match, roomName, day, clock] = SOURCE.exec(line) ?? [];
+  const [match, roomName, day, clock, messenger] = SOURCE.exec(line) ?? [];
   const time = day ? Date.parse(`${day}T${clock}Z`) : undefined;
   if (!match || Number.isNaN(time)) return undefined;
   const inside: Inline[] = end < 0 ? [] : [{ kind: 'text', text: line.slice(match.length) }, ...inlines.slice(end + 1)];
-  const head = { author: wordsOf(link.inside), href: link.href, roomName, time };
+  const head = { author: wordsOf(link.inside), href: link.href, roomName, time, ...(messenger && { messenger }) };
   return [head, end < 0 ? others : [{ kind: 'paragraph', inside }, ...others]];
 }
 
@@ -54,11 +57,12 @@ export function splitQuote([first, ...others]: Block[]): [head: QuoteHead, block
  * Builds the text that forwards a message. If it is too long, the quote is truncated, never the link or the comment.
  */
 export function quoteOf(
-  { author, address, text, files = [], source }: Quoted,
+  { author, address, text, files = [], source, messenger }: Quoted,
   comment = '',
   maxBytes = MAX_TEXT_BYTES,
 ): string {
-  const head = `> ${linkTo(address, author)}${source ? sourceOf(source) : ''}:`;
+  const imported = messenger ? ` (imported from ${messenger})` : '';
+  const head = `> ${linkTo(address, author)}${source ? sourceOf(source) : ''}${imported}:`;
   const tail = comment && `\n\n${comment}`;
   const lines = [...(text ? text.split(/\r\n?|\n/) : []), ...files.map(({ name }) => `📎 ${literal(name ?? '')}`)];
   const body = lines.map(line => (line ? `\n> ${line}` : '\n>')).join('');

@@ -3,6 +3,7 @@
 import type { FileJson, GapReasonJson } from '../gen/hansard/v1/event_pb.ts';
 import type { ListHistoryResponseJson, ReactionCountJson, ThreadJson } from '../gen/hansard/v1/message_pb.ts';
 import type { EventJson, GapJson } from '../shared/messages.ts';
+import { originalTime } from './imported.ts';
 import { copiedReply } from './reply-copy.ts';
 import { dayNumber } from './time.ts';
 
@@ -24,6 +25,7 @@ export interface Reaction {
 /** A row. Entries are immutable, so that a row re-renders only when its content changes. */
 export interface Entry {
   seq: number;
+  /** The time to show, or 0 if there is none. */
   time: number;
   event: EventJson;
   /** The message's latest text. */
@@ -64,6 +66,10 @@ const HIDDEN_GAPS = new Set(['GAP_REASON_WITHHELD', 'GAP_REASON_UNSPECIFIED', un
  * without a limit could make it load thousands of joins.
  */
 const MAX_ARRIVALS = 50;
+/** An import adds all members at once, at the start of the room, where few users scroll. */
+const MAX_IMPORTED_ARRIVALS = 1000;
+/** The entries of one import are recorded less than this apart. */
+const IMPORT_PAUSE_MS = 60_000;
 
 export class Timeline {
   rows: Entry[] = [];
@@ -154,15 +160,16 @@ export class Timeline {
       if (event.mentionAll || event.mentions?.includes(this.me)) return !isCopyOf(event, this.rows[at + 1]);
       return root >= this.from && this.find(root)?.event.kind !== 'message';
     });
-    return withArrivalsMerged(rows);
+    return withArrivalsMerged(withoutImportTimes(rows));
   }
 
   /**
    * Returns other users' messages after a seq, except seen replies. `seenInThreads` has each thread's last seen seq.
    */
   unseen(after: number, seenInThreads: ReadonlyMap<number, number>): Entry[] {
-    return this.rows.slice(this.indexOf(after + 1)).filter(({ seq, redacted, event: { kind, sender, threadSeq } }) => {
-      return kind === 'message' && sender !== this.me && !redacted && seq > (seenInThreads.get(seqOf(threadSeq)) ?? 0);
+    return this.rows.slice(this.indexOf(after + 1)).filter(({ seq, redacted, event }) => {
+      const isNew = event.kind === 'message' && event.sender !== this.me && !redacted && !event.imported;
+      return isNew && seq > (seenInThreads.get(seqOf(event.threadSeq)) ?? 0);
     });
   }
 
@@ -218,7 +225,7 @@ export class Timeline {
       thread: {
         replies: replies + 1,
         lastSeq: seqOf(event.seq),
-        lastTime: Date.parse(event.time ?? ''),
+        lastTime: Date.parse(originalTime(event)),
         people: [sender, ...people.filter(other => other !== sender)].slice(0, 5),
       },
     };
@@ -248,6 +255,7 @@ export class Timeline {
         seq: event.seq ?? '0',
         counts: reactions.map(({ reaction, people, own }) => ({ reaction, people: String(people), own })),
       })),
+      threads: rows.flatMap(({ seq, thread }) => (thread?.lastTime ? threadJsonOf(seq, thread) : [])),
       fromSeq: String(rows[0]?.seq ?? 0),
       toSeq: String(this.to),
       headSeq: String(this.to),
@@ -279,7 +287,7 @@ export class Timeline {
     const redacted = changed > 0 && !event.text;
     return {
       seq: Number(event.seq),
-      time: Date.parse(event.time ?? ''),
+      time: Date.parse(originalTime(event)) || 0,
       event,
       text: event.text ?? '',
       edited: redacted ? 0 : changed,
@@ -368,15 +376,26 @@ function isCopyOf({ room, sender, threadSeq, text = '' }: EventJson, row?: Entry
   return copy !== undefined && copy.threadSeq === threadSeq && copy.text.startsWith(text);
 }
 
-const isArrival = ({ event: { kind, sender } }: Entry): boolean =>
-  Boolean(sender) && (kind === 'joined' || kind === 'invited');
+/** Removes the time of deleted imported messages. They lose their claim, which leaves only the time of the import. */
+function withoutImportTimes(rows: Entry[]): Entry[] {
+  let imported: EventJson | undefined;
+  return rows.map(row => {
+    if (row.event.imported) imported = row.event;
+    else if (row.redacted && row.time - Date.parse(imported?.time ?? '') < IMPORT_PAUSE_MS) return { ...row, time: 0 };
+    return row;
+  });
+}
+
+/** An import lists its former members among the current ones, as `left` events. */
+const isArrival = ({ event: { kind, sender, imported } }: Entry): boolean =>
+  Boolean(sender) && (kind === 'joined' || kind === (imported ? 'left' : 'invited'));
 
 function withArrivalsMerged(rows: Entry[]): Entry[] {
   const merged: Entry[] = [];
   for (const row of rows) {
     const last = merged.at(-1);
     const canMerge = last && isArrival(row) && isArrival(last) && dayNumber(last.time) === dayNumber(row.time);
-    if (canMerge && last.arrivals?.length !== MAX_ARRIVALS)
+    if (canMerge && last.arrivals?.length !== (row.event.imported ? MAX_IMPORTED_ARRIVALS : MAX_ARRIVALS))
       merged[merged.length - 1] = { ...last, arrivals: [...(last.arrivals ?? [last.event]), row.event] };
     else merged.push(row);
   }
@@ -417,6 +436,11 @@ function summaryOf(thread: ThreadJson): ThreadSummary {
     lastTime: Date.parse(thread.lastTime ?? ''),
     people: thread.people ?? [],
   };
+}
+
+function threadJsonOf(seq: number, { replies, lastSeq, lastTime, people }: ThreadSummary): ThreadJson {
+  const counts = { seq: String(seq), replies: String(replies), lastSeq: String(lastSeq) };
+  return { ...counts, lastTime: new Date(lastTime).toISOString(), people: [...people] };
 }
 
 function isVisibleGap(gap: GapJson): boolean {

@@ -8,6 +8,7 @@ import type {
 } from '../gen/hansard/v1/message_pb.ts';
 import type { ListRoomsResponseJson, RoomJson } from '../gen/hansard/v1/room_pb.ts';
 import type { ConnectRequestJson, ConnectResponseJson } from '../gen/hansard/v1/session_pb.ts';
+import { originalTime } from '../model/imported.ts';
 import type { EventJson, GapJson, Room } from '../shared/messages.ts';
 import type { Calls } from './calls.ts';
 import { PERMISSION_DENIED, Refused } from './fault.ts';
@@ -15,6 +16,8 @@ import { PERMISSION_DENIED, Refused } from './fault.ts';
 /** If a page is more than this many events behind, it reloads the history instead of receiving them all. */
 const MAX_MISSED = 500;
 const PAGE = 1000;
+/** An import's changes to a room within this time cause one reload. */
+const IMPORT_RELOAD_MS = 1000;
 /** A conversation with at most this many entries may have just been opened, by a user or a bot that wrote at once. */
 const NEW_CONVERSATION_ENTRIES = 20;
 /** The most cached room versions that fit into one SyncRooms request. The server returns any other rooms in full. */
@@ -44,6 +47,7 @@ interface TrackedRoom {
   /** The last seq that was delivered. The follow resumes from here. */
   cursor: number;
   followed: boolean;
+  reloadTimer?: ReturnType<typeof setTimeout> | undefined;
 }
 
 export interface RoomsEvents {
@@ -326,7 +330,7 @@ export class Rooms {
     if (event.kind === 'room_restored') this.on.erased(known.room.id);
     if (seq <= known.room.head) return;
     const isMessage = event.kind === 'message';
-    const counts = isMessage && event.sender !== this.me && seq > known.room.read;
+    const counts = isMessage && !event.imported && event.sender !== this.me && seq > known.room.read;
     const mentionsMe = event.mentionAll || event.mentions?.includes(this.me);
     const isMentioned = counts && mentionsMe;
     const isReply = counts && Number(event.threadSeq) > 0 && !event.alsoInRoom;
@@ -336,8 +340,10 @@ export class Rooms {
       inThreads: (known.room.inThreads ?? 0) + (isReply ? 1 : 0),
       unread: known.room.unread + (counts ? 1 : 0),
       mentions: known.room.mentions + (isMentioned ? 1 : 0),
-      active: isMessage ? Date.parse(event.time ?? '') : known.room.active,
+      active: Math.max(known.room.active, isMessage ? Date.parse(originalTime(event)) || 0 : 0),
     });
+    // Imported history changes no count, and its joins come in hundreds.
+    if (event.imported) return MESSAGE_KINDS.has(event.kind ?? '') ? undefined : this.reloadSoon(known);
     // Only the server knows the members of a group or thread, and whether a deleted message was counted.
     const isUnclear =
       event.kind === 'redaction' || event.kind === 'edit' || event.mentionGroups?.length || event.goneSeqs?.length;
@@ -371,6 +377,13 @@ export class Rooms {
     this.on.changed(known.room);
   }
 
+  private reloadSoon(known: TrackedRoom): void {
+    known.reloadTimer ??= setTimeout(() => {
+      known.reloadTimer = undefined;
+      if (this.known.has(known.room.id)) void this.reload(known.room.id);
+    }, IMPORT_RELOAD_MS);
+  }
+
   private async reload(id: string): Promise<void> {
     const read = ++this.reads;
     delete this.get(id)?.version;
@@ -392,7 +405,7 @@ export class Rooms {
     if (!(peer || groupTalk) || awaitsMessage || Number(headSeq) > NEW_CONVERSATION_ENTRIES) return;
     const { events = [] } = await this.calls.call<ListHistoryResponseJson>('MessageService/ListHistory', { room: id });
     const last = events.findLast(({ kind, text, seq }) => kind === 'message' && text && Number(seq) <= Number(headSeq));
-    if (last && Number(last.seq) > (this.get(id ?? '')?.read ?? Infinity)) this.on.overtaken?.(last);
+    if (last && !last.imported && Number(last.seq) > (this.get(id ?? '')?.read ?? Infinity)) this.on.overtaken?.(last);
   }
 
   private async onReadMark(id: string, seq: number): Promise<void> {

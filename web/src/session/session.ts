@@ -438,10 +438,10 @@ export class Session {
     return kind === 'acknowledgement_asked' || (kind === 'acknowledged' && sender === this.me);
   }
 
-  /** Whether the event is a new message from another user, as opposed to one replayed after a reconnect. */
+  /** Whether the event is a new message from another user, and was not imported or replayed after a reconnect. */
   private isNewMessage(event: EventJson): boolean {
     const head = this.rooms.get(event.room ?? '')?.head ?? 0;
-    return event.kind === 'message' && event.sender !== this.me && Number(event.seq) > head;
+    return event.kind === 'message' && event.sender !== this.me && !event.imported && Number(event.seq) > head;
   }
 
   /**

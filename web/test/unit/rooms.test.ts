@@ -195,3 +195,15 @@ test('a message that arrives before a new conversation is followed is reported',
   });
   assert.deepEqual(reported, body.events[1]);
 });
+
+test('imported history is not counted as unread, and counts as activity at its original time', async () => {
+  const { rooms } = setUp();
+  await rooms.refresh();
+  const [written, time] = ['2019-03-01T12:00:00Z', '2026-05-01T09:00:00Z'];
+  const message = { room: 'r', kind: 'message', sender: 'ann', text: 'x', time };
+  rooms.onFrame({ event: { ...message, seq: '4', threadSeq: '2', written, imported: { source: 'slack' } } });
+  const state = () => [rooms.get('r')?.head, rooms.get('r')?.unread, rooms.get('r')?.inThreads, rooms.get('r')?.active];
+  assert.deepEqual(state(), [4, 0, 0, Date.parse(written)]);
+  rooms.onFrame({ event: { ...message, seq: '5' } });
+  assert.deepEqual(state(), [5, 1, 0, Date.parse(time)]);
+});

@@ -244,3 +244,12 @@ test('an erased reaction is dropped even if its entry was never loaded', async (
   await timeline.pruneReactions(() => Promise.resolve(withReactions('ok')));
   assert.deepEqual(timeline.find(1)?.reactions, [{ reaction: 'ok', people: 1, own: false }]);
 });
+
+test('the cached page keeps thread summaries', () => {
+  const timeline = new Timeline(ANN, 0);
+  timeline.addEvent(message(1, 'root'));
+  timeline.addEvent({ ...message(2, 'reply'), threadSeq: '1' });
+  const cached = new Timeline(ANN, 2);
+  cached.addPage(timeline.newest(10));
+  assert.deepEqual(cached.find(1)?.thread, { replies: 1, lastSeq: 2, lastTime: 2000, people: [BOB] });
+});

@@ -4,6 +4,7 @@ import type { ComponentChildren, VNode } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
 import type { ListPinsResponseJson } from '../../gen/hansard/v1/message_pb.ts';
 import { captionOf } from '../../model/files.ts';
+import { originalTime } from '../../model/imported.ts';
 import { dayAndTimeOf } from '../../model/time.ts';
 import type { EventJson } from '../../shared/messages.ts';
 import { isWritable, showError } from '../room/actions.ts';
@@ -15,6 +16,7 @@ import { Icon } from '../ui/icon.tsx';
 import { Empty, Loading } from '../ui/states.tsx';
 import { Text } from '../ui/text.tsx';
 import { t } from '../words.ts';
+import { ImportMark } from '../writing/lazy.ts';
 
 export function Pins({ open }: { open: OpenRoom }): VNode {
   const [pins, setPins] = useState<EventJson[]>();
@@ -68,7 +70,7 @@ function follow({ target, currentTarget }: MouseEvent): void {
 
 /** Shows a message outside its room, with a link to it. */
 export function Excerpt({ event, where, isNew, children }: ExcerptProps): VNode {
-  const { room, seq, sender = '', text = '', time = '', files = [] } = event;
+  const { room, seq, sender = '', text = '', files = [] } = event;
   const caption = captionOf(text, files);
   return (
     // biome-ignore lint/a11y/useKeyWithClickEvents: its first link does the same
@@ -80,7 +82,7 @@ export function Excerpt({ event, where, isNew, children }: ExcerptProps): VNode 
         </strong>
         <span class="quiet">
           {where && `${where} · `}
-          {dayAndTimeOf(Date.parse(time))}
+          {dayAndTimeOf(Date.parse(originalTime(event)))} {event.imported && <ImportMark event={event} />}
         </span>
       </a>
       <div class="text">

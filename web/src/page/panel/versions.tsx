@@ -2,6 +2,7 @@
 import type { VNode } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
 import type { ListHistoryResponseJson } from '../../gen/hansard/v1/message_pb.ts';
+import { originalTime } from '../../model/imported.ts';
 import { dayAndTimeOf } from '../../model/time.ts';
 import type { EventJson } from '../../shared/messages.ts';
 import { messageOf, type OpenRoom } from '../room/open-room.ts';
@@ -9,6 +10,7 @@ import { call } from '../session.ts';
 import { Empty, Loading } from '../ui/states.tsx';
 import { Text } from '../ui/text.tsx';
 import { t } from '../words.ts';
+import { ImportMark } from '../writing/lazy.ts';
 
 const PAGE = 1000;
 
@@ -34,7 +36,8 @@ export function Versions({ open, seq }: { open: OpenRoom; seq: number }): VNode 
         <li key={event.seq}>
           <h3>
             {at === 0 ? t('version-now') : at === versions.length - 1 ? t('version-first') : t('version-earlier')}
-            <time dateTime={event.time}>{dayAndTimeOf(Date.parse(event.time ?? ''))}</time>
+            <time dateTime={originalTime(event)}>{dayAndTimeOf(Date.parse(originalTime(event)))}</time>
+            {event.imported && <ImportMark event={event} />}
           </h3>
           <div class="text">
             <Text text={event.text ?? ''} />

@@ -4,6 +4,7 @@ import type { VNode } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
 import type { CollectedMessageJson, CollectionJson, LookJson } from '../../gen/hansard/v1/audit_pb.ts';
 import { captionOf } from '../../model/files.ts';
+import { originalTime } from '../../model/imported.ts';
 import { dateOf } from '../../model/time.ts';
 import { Files } from '../files/lazy.ts';
 import { showError } from '../room/actions.ts';
@@ -17,6 +18,7 @@ import { MenuItem, Popup } from '../ui/popup.tsx';
 import { Empty, Loading } from '../ui/states.tsx';
 import { Text } from '../ui/text.tsx';
 import { t } from '../words.ts';
+import { ImportMark } from '../writing/lazy.ts';
 import { WithAuditedAccess } from './audited-access.tsx';
 import { NoteFields, readCollections, tagsOf } from './collect.tsx';
 import { ConversationName } from './conversations.tsx';
@@ -158,7 +160,8 @@ function CollectedItem({
   onDone,
 }: CollectedItemProps): VNode {
   const { state, event = {} } = entry ?? {};
-  const { text = '', time = '', files } = event;
+  const { text = '', files } = event;
+  const time = originalTime(event) || (event.time ?? '');
   const sender = event.sender || event.person || '';
   const change = (more: object): Promise<unknown> =>
     request('AuditService/CollectMessages', { look, collection, messages: [place], ...more });
@@ -176,6 +179,7 @@ function CollectedItem({
           <small>
             <ConversationName look={look} room={place.room ?? ''} /> · {t('entry-number', { seq: place.seq ?? '' })}
             <TextKind event={event} />
+            {event.imported && <ImportMark event={event} />}
             {state === 'CONTENT_STATE_REDACTED' && <span class="tag gone">{t('redacted')}</span>}
             {state === 'CONTENT_STATE_EDITED' && <span class="tag">{t('was-edited')}</span>}
           </small>

@@ -3,6 +3,7 @@ import { ArrowLeft, Users, X } from 'lucide';
 import type { VNode } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
 import type { LookJson, ScopedRoomJson, TalkEntryJson } from '../../gen/hansard/v1/audit_pb.ts';
+import { originalTime } from '../../model/imported.ts';
 import { dayNumber, dayOf } from '../../model/time.ts';
 import type { GapJson } from '../../shared/messages.ts';
 import { navigate, queryParams } from '../route.ts';
@@ -182,7 +183,7 @@ function Entries({ reading, older, newer, look, room, view: { asWritten, near } 
   );
 }
 
-const timeOf = ({ entry }: Row): number => Date.parse(entry?.event?.time ?? '') || 0;
+const timeOf = ({ entry }: Row): number => Date.parse(originalTime(entry?.event ?? {})) || 0;
 
 function gapArgs({ reason = 'GAP_REASON_UNSPECIFIED', fromSeq, toSeq }: GapJson): Record<string, string | number> {
   return { reason, entries: Number(toSeq) - Number(fromSeq) + 1 };

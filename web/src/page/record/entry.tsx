@@ -3,6 +3,7 @@ import type { VNode } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
 import type { ListVersionsResponseJson, LookJson, TalkEntryJson } from '../../gen/hansard/v1/audit_pb.ts';
 import { captionOf } from '../../model/files.ts';
+import { originalTime } from '../../model/imported.ts';
 import type { EventJson } from '../../shared/messages.ts';
 import { Files } from '../files/lazy.ts';
 import { officeName } from '../offices/place.ts';
@@ -13,6 +14,7 @@ import { Avatar, PersonName } from '../ui/avatar.tsx';
 import { nameOf } from '../ui/name.ts';
 import { Text } from '../ui/text.tsx';
 import { t } from '../words.ts';
+import { ImportMark } from '../writing/lazy.ts';
 import { Collect } from './collect.tsx';
 import { Confirmations } from './confirmations.tsx';
 import { otherTextOf, Readers, Released, Scheduled, TextKind } from './readers.tsx';
@@ -51,7 +53,8 @@ export function EntryLine(props: Props): VNode {
 
 function Line({ entry: { event = {}, state }, look, room, isTarget }: Props): VNode {
   const [isOpen, setOpen] = useState(false);
-  const { kind = '', seq = '', sender = '', text = '', time = '', targetSeq = '', files } = event;
+  const { kind = '', seq = '', sender = '', text = '', targetSeq = '', files } = event;
+  const time = originalTime(event);
   if (REFERRING_KINDS.has(kind)) return <ReferringEntry event={event} />;
   if (kind === 'acknowledgement_asked') {
     return (
@@ -64,7 +67,15 @@ function Line({ entry: { event = {}, state }, look, room, isTarget }: Props): VN
   if (kind === 'room_restored') return <Restored event={event} />;
   if (kind === 'file_judged' || kind === 'file_released') return <FileVerdict event={event} />;
   if (kind !== 'message' && kind !== 'edit' && kind !== 'scheduled' && kind !== 'draft') {
-    const entry = { seq: Number(seq), time: Date.parse(time), event, text, edited: 0, redacted: false, reactions: [] };
+    const entry = {
+      seq: Number(seq),
+      time: Date.parse(time) || 0,
+      event,
+      text,
+      edited: 0,
+      redacted: false,
+      reactions: [],
+    };
     // `SystemLine` omits a new room's topic and a removal's reason, but auditors must see them.
     const topic = kind === 'room_created' && event.topic;
     const reason = kind === 'removed' && sender && event.reason;
@@ -89,13 +100,16 @@ function Line({ entry: { event = {}, state }, look, room, isTarget }: Props): VN
           <time dateTime={time} title={zonedMoment(Date.parse(time))}>
             {zonedTime(Date.parse(time))}
           </time>
+          {event.imported && <ImportMark event={event} isButton />}
           <span class="seq">{t('entry-number', { seq })}</span>
           {kind === 'edit' && <span class="tag">{t('edit-of', { seq: targetSeq })}</span>}
           {kind === 'scheduled' && <span class="tag">{t('audit-scheduled')}</span>}
           <TextKind event={event} />
           {event.call && <span class="tag">{t('audit-call')}</span>}
           {isRedacted && <span class="tag gone">{t('redacted')}</span>}
-          {isChanged && !isRedacted && kind === 'message' && <span class="tag">{t('was-edited')}</span>}
+          {(isChanged || event.imported?.edited) && !isRedacted && kind === 'message' && (
+            <span class="tag">{t('was-edited')}</span>
+          )}
         </header>
         <div class="text">
           {text ? <Text text={captionOf(text, files)} /> : <p class="deleted">{t('deleted')}</p>}
@@ -149,7 +163,8 @@ function Restored({ event: { lostOffice, lostSince, time = '' } }: { event: Even
 }
 
 function ReferringEntry({ event }: { event: EventJson }): VNode {
-  const { kind = '', sender = '', targetSeq = '', reason = '', reaction = '', time = '', due } = event;
+  const { kind = '', sender = '', targetSeq = '', reason = '', reaction = '', due } = event;
+  const time = originalTime(event) || (event.time ?? '');
   const senderName = nameOf(personOf(sender).value);
   return (
     <p class="system">
@@ -164,7 +179,7 @@ function ReferringEntry({ event }: { event: EventJson }): VNode {
       {event.linkPreviews
         ?.flatMap(({ url, title, description, site }) => [url, title, description, site])
         .map(part => part && ` · ${part}`)}
-      <time dateTime={time}>{zonedTime(Date.parse(time))}</time>
+      <time dateTime={time}>{zonedTime(Date.parse(time))}</time> {event.imported && <ImportMark event={event} />}
     </p>
   );
 }
@@ -182,7 +197,8 @@ function Versions({ look, room, seq }: { look: LookJson; room: string; seq: stri
   return (
     <ol class="versions record">
       {found.map(event => {
-        const { seq, kind = '', sender = '', text = '', time = '', reason = '' } = event;
+        const { seq, kind = '', sender = '', text = '', reason = '' } = event;
+        const time = originalTime(event);
         return (
           <li key={seq}>
             <h3>
@@ -194,7 +210,7 @@ function Versions({ look, room, seq }: { look: LookJson; room: string; seq: stri
                 <Text text={text} />
               </div>
             )}
-            {event.recovered && <Released event={event} />}
+            {(event.recovered || event.imported) && <Released event={event} />}
             {reason && <p class="quiet">{t('because', { reason })}</p>}
           </li>
         );

@@ -3,6 +3,7 @@ import { Search } from 'lucide';
 import type { VNode } from 'preact';
 import { useState } from 'preact/hooks';
 import type { LookJson, MessagePlaceJson, RecordHitJson, ScopedRoomJson } from '../../gen/hansard/v1/audit_pb.ts';
+import { originalTime } from '../../model/imported.ts';
 import { Snippet } from '../search/snippet.tsx';
 import { personOf } from '../session.ts';
 import { Avatar, PersonName } from '../ui/avatar.tsx';
@@ -11,6 +12,7 @@ import { nameOf } from '../ui/name.ts';
 import { PersonPicker } from '../ui/person-picker.tsx';
 import { Popup } from '../ui/popup.tsx';
 import { t } from '../words.ts';
+import { ImportMark } from '../writing/lazy.ts';
 import { type AuditSearch, auditSearch, clearAuditSearch, find, findMore } from './audit-search.ts';
 import { Collect, MAX_COLLECTED } from './collect.tsx';
 import { conversationName } from './conversation-name.ts';
@@ -58,6 +60,7 @@ export function AuditSearchForm({ look }: { look: LookJson }): VNode {
             {close => (
               <PersonPicker
                 withSelf
+                withImported
                 onPick={id => {
                   close();
                   setPerson(id);
@@ -151,7 +154,8 @@ interface HitProps {
 
 function Hit({ hit: { entry, excerpt = [] }, conversation, isPicked, pick }: HitProps): VNode {
   const event = entry?.event ?? {};
-  const { room = '', seq = '', time = '', kind, text = '' } = event;
+  const { room = '', seq = '', kind, text = '' } = event;
+  const time = originalTime(event) || (event.time ?? '');
   // If the cluster repeated a room's name or topic, the entry has no sender, and `person` is the original author.
   const sender = event.sender || event.person || '';
   const senderName = nameOf(personOf(sender).value);
@@ -175,6 +179,7 @@ function Hit({ hit: { entry, excerpt = [] }, conversation, isPicked, pick }: Hit
             </span>
             {kind === 'scheduled' && <span class="tag">{t('audit-scheduled')}</span>}
             <TextKind event={event} />
+            {event.imported && <ImportMark event={event} />}
             {kind === 'edit' && <span class="tag">{t('edit')}</span>}
             {entry?.state === 'CONTENT_STATE_REDACTED' && <span class="tag gone">{t('redacted')}</span>}
           </p>

@@ -72,8 +72,15 @@ export function Readers({ look, room, event }: { look: LookJson; room: string; e
 
 /**
  * Shows when a held or recovered message was written. Its entry has the time of its release, which may be days later.
+ * An imported message is shown at its original time, so this shows when it was recorded instead.
  */
-export function Released({ event: { written, recovered, releasedBy = '' } }: { event: EventJson }): VNode | null {
+export function Released({ event }: { event: EventJson }): VNode | null {
+  const { written, recovered, releasedBy = '', imported, time = '' } = event;
+  if (imported) {
+    const { importNumber = '', sourceAuthor = '' } = imported;
+    const args = { time: zonedMoment(Date.parse(time)), number: importNumber, author: sourceAuthor || '–' };
+    return <p class="released">{t('audit-imported', args)}</p>;
+  }
   if (!written) return null;
   if (recovered) return <p class="released">{t('audit-recovered', { time: zonedMoment(Date.parse(written)) })}</p>;
   return (

@@ -26,7 +26,7 @@ export function Announcer({ open }: { open: OpenRoom }): VNode {
     const timer = setTimeout(() => {
       const fresh = rows
         .slice(open.indexOf(lastAnnounced.current + 1))
-        .filter(({ event }) => event.kind === 'message' && event.sender !== me.peek());
+        .filter(({ event }) => event.kind === 'message' && event.sender !== me.peek() && !event.imported);
       lastAnnounced.current = rows.at(-1)?.seq ?? 0;
       const [first] = fresh;
       if (!first) return;

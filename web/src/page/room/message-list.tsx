@@ -78,7 +78,8 @@ export function MessageList({ open }: { open: OpenRoom }): VNode {
     return () => removeEventListener('focus', focused);
   }, [open, list, isCovered]);
 
-  const isAtEnd = list.isNearEnd && open.hasNewest.value;
+  // Offline, the cached history ends with the newest message that can be shown.
+  const isAtEnd = list.isNearEnd && (open.hasNewest.value || open.state.value === 'kept');
   const activeSeq = rows[open.indexOf(active)]?.seq === active && active ? active : last;
 
   const move = (event: KeyboardEvent): void => {
@@ -193,7 +194,7 @@ export function MessageList({ open }: { open: OpenRoom }): VNode {
         </div>
       </div>
       {extras && !open.root && <extras.FollowRequests room={open.id} />}
-      {!isAtEnd && open.state.value === 'ready' && (
+      {!isAtEnd && (
         <button type="button" class="to-end" onClick={toEnd}>
           <Icon of={ArrowDown} size={16} /> {t('to-newest')}
         </button>
@@ -235,7 +236,7 @@ function markVisibleRead(open: OpenRoom, list: AnchoredList): void {
   if (seen) open.markSeen(...seen);
 }
 
-/** Returns the time of the nearest row above, skipping gaps, which have no time. */
+/** Returns the time of the nearest row above, skipping those that have no time, such as gaps. */
 function timeAbove(rows: readonly Entry[], at: number): number {
   let above = at - 1;
   while (rows[above]?.time === 0) above--;

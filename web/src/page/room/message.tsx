@@ -17,7 +17,7 @@ import { memo } from '../ui/memo.ts';
 import { nameOf } from '../ui/name.ts';
 import { Text } from '../ui/text.tsx';
 import { t } from '../words.ts';
-import { writingExtras } from '../writing/lazy.ts';
+import { ImportMark, writingExtras } from '../writing/lazy.ts';
 import { isWritable, react, showVersions } from './actions.ts';
 import { mentionedIn } from './members.ts';
 import { openedRoom } from './open-room.ts';
@@ -53,9 +53,12 @@ export const Row = memo(({ entry, before, timeAbove, isFirstNew, isActive, isInT
     before?.event.kind === 'message' &&
     before.event.sender === entry.event.sender &&
     (isInThread || before.event.threadSeq === entry.event.threadSeq) &&
-    // Each automatic message, such as an alert, has its own header and time.
-    !before.event.automatic &&
-    !entry.event.automatic &&
+    // Each automatic message, such as an alert, has its own header and time. Imported messages are all automatic, and
+    // share a header only with each other.
+    (entry.event.imported
+      ? before.event.imported?.source === entry.event.imported.source
+      : !before.event.automatic && !entry.event.automatic) &&
+    entry.time > 0 &&
     Math.floor(entry.time / GROUPING_MS) === Math.floor(before.time / GROUPING_MS);
   return (
     <>
@@ -93,7 +96,7 @@ interface MessageProps {
 }
 
 function Message({ entry, isContinuation, isActive, isInThread, isTarget }: MessageProps): VNode {
-  const { room = '', sender = '', written, automatic, recovered } = entry.event;
+  const { room = '', sender = '', written, automatic, recovered, imported } = entry.event;
   const mentioned = mentionedIn(entry.event);
   const isToMe = mentioned.some(({ isOwn }) => isOwn);
   const time = new Date(entry.time).toISOString();
@@ -135,10 +138,11 @@ function Message({ entry, isContinuation, isActive, isInThread, isTarget }: Mess
               <PersonName id={sender} />
             </strong>
             <StatusEmoji id={sender} />
-            <Outsider id={sender} /> <time dateTime={time}>{timeOf(entry.time)}</time>{' '}
-            {automatic && !personOf(sender).value?.bot && <small>{t('automatic')}</small>}
+            <Outsider id={sender} /> {entry.time > 0 && <time dateTime={time}>{timeOf(entry.time)}</time>}{' '}
+            {imported && <ImportMark event={entry.event} isButton />}
+            {automatic && !imported && !personOf(sender).value?.bot && <small>{t('automatic')}</small>}
             {/* It was held for review, or recovered after a failover. */}
-            {written && (
+            {written && !imported && (
               <small>{t(recovered ? 'recovered-at' : 'written-at', { time: dayAndTimeOf(Date.parse(written)) })}</small>
             )}
           </header>
@@ -177,10 +181,12 @@ function Body({ entry, mentioned, isTarget }: { entry: Entry; mentioned: Mention
       ) : (
         content
       )}
-      {entry.edited > 0 && (
+      {entry.edited > 0 ? (
         <button type="button" class="edited" tabIndex={-1} onClick={() => showVersions(entry)}>
           {t('edited')}
         </button>
+      ) : (
+        entry.event.imported?.edited && <span class="edited">{t('edited')}</span>
       )}
       {files && <Files event={entry.event} />}
     </div>

@@ -31,6 +31,9 @@ const CACHE_FALLBACK_MS = 600;
 /** Changed rows are cached after this delay, because a write that starts while the page unloads may be lost. */
 const CACHE_DELAY_MS = 1000;
 
+/** The sessionStorage key of the latest read mark. The cached room list lags behind it, but is used after a reload. */
+const SEEN_KEY = 'hansard.seen';
+
 export type LoadState = 'loading' | 'kept' | 'ready' | { refused: string };
 
 export class OpenRoom implements Watcher {
@@ -165,16 +168,19 @@ export class OpenRoom implements Watcher {
   private readUpTo(): number | undefined {
     const room = roomOf(this.id).peek();
     if (this.root || !room) return undefined;
-    if (room.marked) return Math.min(room.marked - 1, room.unread ? room.read : room.head);
-    return room.unread ? room.read : undefined;
+    const [place, seen] = sessionStorage.getItem(SEEN_KEY)?.split(' ') ?? [];
+    const read = Math.max(room.read, place === me.peek() + this.id ? Number(seen) : 0);
+    if (room.marked) return Math.min(room.marked - 1, room.unread ? read : room.head);
+    return room.unread && read < room.head ? read : undefined;
   }
 
   /** Reloads the history around a message, or around the read position. */
-  async open(at?: number): Promise<void> {
+  async open(at?: number, readUpTo = this.readUpTo()): Promise<void> {
     const generation = ++this.generation;
-    const head = roomOf(this.id).peek()?.head ?? 0;
-    const start = at ?? this.readUpTo() ?? head;
-    this.newAbove.value = this.readUpTo();
+    const room = roomOf(this.id).peek();
+    const head = room?.head ?? 0;
+    const start = at ?? readUpTo ?? head;
+    this.newAbove.value = readUpTo;
     unwatch(this.id, this);
     this.reached.value = false;
     this.savedAnchor = at === undefined ? undefined : at >= head ? 'end' : { key: at, at: 'top' };
@@ -186,6 +192,12 @@ export class OpenRoom implements Watcher {
         start < head ? this.read({ afterSeq: String(start), pageSize: PAGE }) : undefined,
       ]);
       if (generation !== this.generation) return;
+      if (room && !at && !room.marked && start <= room.read && newer?.events?.some(({ imported }) => imported)) {
+        const { seqBeforeUnread } = await import('../../model/first-unread.ts');
+        const seq = await seqBeforeUnread({ me: me.peek(), room, following: newer, read: part => this.read(part) });
+        if (generation !== this.generation) return;
+        if (seq > start) return this.open(undefined, seq);
+      }
       // The local office's copy of an unreachable room may lack the latest entries that this page has seen.
       const end = older.asOf && !this.root ? Math.min(start, Number(older.headSeq)) : start;
       this.timeline = new Timeline(me.peek(), end, this.root);
@@ -336,7 +348,7 @@ export class OpenRoom implements Watcher {
     if (!from || !to) return;
     if (this.root) return open.get(this.id)?.markThreadSeen(this.root, to.seq);
     // The cached history may start far after the read mark.
-    if (this.loading.peek() !== 'ready') return;
+    if (this.loading.peek() !== 'ready' && this.timeline.from > this.readMark + 1) return;
     if (this.skippedUnread && this.firstUnread() < from.seq) return;
     this.skippedUnread = false;
     if (this.markOnEntry && this.markOnEntry <= to.seq) {
@@ -371,6 +383,7 @@ export class OpenRoom implements Watcher {
   private markRead(upTo: number): void {
     if (upTo <= this.readMark) return;
     this.marked = upTo;
+    sessionStorage.setItem(SEEN_KEY, `${me.peek()}${this.id} ${upTo}`);
     // If this fails, the next read mark covers it.
     request('MessageService/MarkRead', { room: this.id, seq: String(upTo) }).catch(() => undefined);
   }

@@ -65,7 +65,9 @@ export function SystemLine({ entry, isActive, isContinuation }: Props): VNode {
   };
   return (
     <p class={isContinuation ? 'system continued' : 'system'} tabIndex={isActive ? 0 : -1} data-seq={entry.seq}>
-      {isOfBranch ? (
+      {event.imported ? (
+        extras && <extras.ImportedEvent events={arrivals ?? [event]} />
+      ) : isOfBranch ? (
         <BranchEvent event={event} />
       ) : kind === 'room_restored' ? (
         <Restored event={event} />

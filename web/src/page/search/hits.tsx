@@ -4,6 +4,7 @@ import type { VNode } from 'preact';
 import { useLayoutEffect, useRef } from 'preact/hooks';
 import type { SearchHitJson } from '../../gen/hansard/v1/search_pb.ts';
 import { captionOf } from '../../model/files.ts';
+import { originalTime } from '../../model/imported.ts';
 import { dayAndTimeOf } from '../../model/time.ts';
 import type { Room } from '../../shared/messages.ts';
 import { cameFrom } from '../came-from.ts';
@@ -14,6 +15,7 @@ import { Icon } from '../ui/icon.tsx';
 import { focusNext } from '../ui/keys.ts';
 import { stripBidi } from '../ui/name.ts';
 import { t } from '../words.ts';
+import { ImportMark } from '../writing/lazy.ts';
 import { opened } from './results.ts';
 import { Snippet } from './snippet.tsx';
 
@@ -65,7 +67,8 @@ function roomLabel(room: Room, sender: string): string {
 }
 
 function Hit({ hit: { event = {}, excerpt = [] } }: { hit: SearchHitJson }): VNode {
-  const { room = '', sender = '', text = '', time = '', threadSeq, files = [] } = event;
+  const { room = '', sender = '', text = '', threadSeq, files = [] } = event;
+  const time = originalTime(event);
   const known = roomOf(room).value;
   return (
     <>
@@ -79,6 +82,7 @@ function Hit({ hit: { event = {}, excerpt = [] } }: { hit: SearchHitJson }): VNo
             {known && `${roomLabel(known, sender)} · `}
             <time dateTime={time}>{dayAndTimeOf(Date.parse(time))}</time>
           </span>
+          {event.imported && <ImportMark event={event} />}
           {threadSeq && threadSeq !== '0' && (
             <span title={t('in-thread')}>
               <Icon of={MessageSquareReply} size={14} />

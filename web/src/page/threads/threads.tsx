@@ -4,6 +4,7 @@ import { BellOff, CheckCheck } from 'lucide';
 import type { VNode } from 'preact';
 import { useState } from 'preact/hooks';
 import type { FollowedThreadJson } from '../../gen/hansard/v1/message_pb.ts';
+import { originalTime } from '../../model/imported.ts';
 import { plainText } from '../../model/text.ts';
 import { dayAndTimeOf } from '../../model/time.ts';
 import type { EventJson } from '../../shared/messages.ts';
@@ -20,6 +21,7 @@ import { Page } from '../ui/page.tsx';
 import { Empty, Loading } from '../ui/states.tsx';
 import { showToast } from '../ui/toast.tsx';
 import { loadTranslations, t } from '../words.ts';
+import { ImportMark } from '../writing/lazy.ts';
 import { keyOf, PAGE, reloadThreads, unreadIn, useFollowed } from './followed.ts';
 
 await loadTranslations(import.meta.glob<string>('./words/*.ftl', { query: '?raw', import: 'default' }));
@@ -118,7 +120,9 @@ function Thread({ followed }: { followed: FollowedThreadJson }): VNode | null {
   );
 }
 
-function Message({ event: { sender = '', text = '', time = '' } }: { event: EventJson }): VNode {
+function Message({ event }: { event: EventJson }): VNode {
+  const { sender = '', text = '' } = event;
+  const time = originalTime(event);
   return (
     <div class="followed-message">
       <Avatar id={sender} size="s" />
@@ -126,7 +130,7 @@ function Message({ event: { sender = '', text = '', time = '' } }: { event: Even
         <strong>
           <PersonName id={sender} />
         </strong>{' '}
-        <time dateTime={time}>{dayAndTimeOf(Date.parse(time))}</time>
+        <time dateTime={time}>{dayAndTimeOf(Date.parse(time))}</time> {event.imported && <ImportMark event={event} />}
         {text ? (
           <p dir="auto">{withEmoji(plainText(text).slice(0, MAX_PREVIEW_LENGTH))}</p>
         ) : (

@@ -24,6 +24,8 @@ const MIN_OVERSCAN_PX = 360;
 const ROWS_PER_FRAME = { first: 2, still: 4, moving: 6, behind: 12 };
 /** Within this distance of the end, the list scrolls to show newly added rows. */
 const FOLLOW_PX = 60;
+/** After scrolling, the list counts as near its end within this distance. */
+const NEAR_END_PX = 200;
 /** The list counts as at rest after this long without scrolling. */
 const REST_MS = 150;
 
@@ -175,7 +177,9 @@ export class AnchoredList {
       if (typeof at !== 'number') this.currentAnchor = offset - moved > 1 ? { ...now, goal: at } : now;
       else if (scroller.scrollHeight <= scroller.clientHeight) this.currentAnchor = now;
     }
-    this.renderMoreIfNeeded(scroller.scrollHeight - this.top - edge.height < 200);
+    // A user who has not scrolled cannot know that a little is hidden.
+    const nearPx = this.wasMoved ? NEAR_END_PX : ESTIMATED_ROW_PX / 2;
+    this.renderMoreIfNeeded(scroller.scrollHeight - this.top - edge.height < nearPx);
   }
 
   private scrolled(): void {
@@ -184,7 +188,7 @@ export class AnchoredList {
     this.top = scroller.scrollTop;
     this.currentAnchor = this.anchorInView();
     this.setMoving();
-    this.renderMoreIfNeeded(scroller.scrollHeight - this.top - scroller.clientHeight < 200);
+    this.renderMoreIfNeeded(scroller.scrollHeight - this.top - scroller.clientHeight < NEAR_END_PX);
   }
 
   private setMoving(): void {

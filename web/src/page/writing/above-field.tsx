@@ -1,13 +1,14 @@
 // The notes above the composer: new replies, scheduled messages, the preview, a pending read confirmation request, and
 // who sees a command.
 
-import { BadgeCheck, CalendarClock, TriangleAlert, X } from 'lucide';
+import { BadgeCheck, CalendarClock, TriangleAlert, UserX, X } from 'lucide';
 import type { VNode } from 'preact';
 import { drafted, draftOf, externalChanges, putDraft } from '../drafts.ts';
 import type { OpenRoom } from '../room/open-room.ts';
 import { hasLevel3 } from '../server.ts';
-import { roomOf } from '../session.ts';
+import { personOf, roomOf } from '../session.ts';
 import { Icon } from '../ui/icon.tsx';
+import { nameOf } from '../ui/name.ts';
 import { t } from '../words.ts';
 import { addedCommandsOf } from './commands.tsx';
 import { DraftNote } from './draft-notes.tsx';
@@ -23,6 +24,7 @@ export function AboveField({ open, draft, field }: FieldProps & { open: OpenRoom
   return (
     <>
       {!open.root && <NewReplies open={open} />}
+      {peer && <PeerInactive peer={peer} />}
       {peer && hasLevel3.value && <PeerQuiet open={open} peer={peer} />}
       <ScheduledHere open={open} />
       {isFormatting.value && <Preview field={field} draft={draft} />}
@@ -30,6 +32,18 @@ export function AboveField({ open, draft, field }: FieldProps & { open: OpenRoom
       <DraftNote place={draft} />
       <HookCommandNote field={field} draft={draft} hooks={addedCommandsOf(open.id)} />
     </>
+  );
+}
+
+/** The other user has left the company, or is the locked account of an imported author. */
+function PeerInactive({ peer }: { peer: string }): VNode | null {
+  const person = personOf(peer).value;
+  if (!person?.inactive) return null;
+  return (
+    <p class="field-note" role="note">
+      <Icon of={UserX} size={16} />
+      <span>{t('peer-inactive', { name: nameOf(person) })}</span>
+    </p>
   );
 }
 

@@ -12,7 +12,7 @@ const MAX_NAMED = 4;
 
 const newcomerOf = ({ kind, person = '', sender = '' }: EventJson): string => (kind === 'invited' ? person : sender);
 
-function namesIn(events: EventJson[]): string {
+export function namesIn(events: readonly EventJson[]): string {
   const named = events.length > MAX_NAMED ? events.slice(0, MAX_NAMED - 1) : events;
   const names = named.map(event => markedNameOf(personOf(newcomerOf(event)).value));
   if (named !== events) names.push(t('arrivals-others', { others: events.length - named.length }));

@@ -31,6 +31,7 @@ import { t } from '../words.ts';
 import { crowdWarning } from './audience.tsx';
 import { DialogForm, showDialog, useDraft } from './dialogs.tsx';
 import { withEmojiNamesReplaced } from './emoji-names.ts';
+import { messengerOf } from './imported.tsx';
 import { pathOf } from './places.ts';
 
 const CLEAN = 'FILE_STATE_CLEAN';
@@ -44,12 +45,14 @@ interface Target {
   person: string;
 }
 
-function quotedOf({ event: { room, sender = '', files }, seq, text }: Entry): Quoted {
+function quotedOf({ event, seq, text }: Entry): Quoted {
+  const { room, sender = '', files } = event;
   return {
     author: markedNameOf(personOf(sender).peek()),
     address: `${location.origin}/rooms/${room}/${seq}`,
     text: captionOf(text, files),
     files,
+    messenger: messengerOf(event),
   };
 }
 
@@ -135,7 +138,7 @@ const staysInside = (source: string[] = [], target: string[] = []): boolean =>
   !source.length || (target.length > 0 && target.every(site => source.includes(site)));
 
 function ForwardForm({ entry, target, onOther }: { entry: Entry; target: Target; onOther: () => void }): VNode {
-  const { room: source = '', time = '', files = [] } = entry.event;
+  const { room: source = '', files = [] } = entry.event;
   const { person } = target;
   const place = `${source}#forward-${entry.seq}`;
   const [comment, field] = useDraft(place, t('forward-comment'));
@@ -152,7 +155,7 @@ function ForwardForm({ entry, target, onOther }: { entry: Entry; target: Target;
   const quoted: Quoted = {
     ...quotedOf(entry),
     files: files.filter((_, at) => !indexes.includes(at)),
-    source: { time: Date.parse(time), roomName: showsName ? roomName : '' },
+    source: { time: entry.time, roomName: showsName ? roomName : '' },
   };
   /** Returns the uploaded copies, or the reason why there are none. */
   const copyTo = async (room: string): Promise<SentFile[] | string> => {

@@ -24,6 +24,10 @@ export const MessageMenu = tool(extras => extras.MessageMenu);
 export const PaletteDialog = tool(extras => extras.PaletteDialog);
 export const RemoveDialog = tool(extras => extras.RemoveDialog);
 
+/** Not a `tool`, which would report a failure to load once for every message. */
+export const ImportMark: FunctionComponent<Parameters<Extras['ImportMark']>[0]> = props =>
+  writingExtras.value && h(writingExtras.value.ImportMark, props);
+
 /** Like `lazy`, but renders without delay once the tools have loaded, so that the user's next keys are not lost. */
 function tool<Props extends object>(pick: (extras: Extras) => FunctionComponent<Props>): FunctionComponent<Props> {
   const Pending = lazy(async () => pick(await load()), true);

@@ -2,6 +2,7 @@
 
 import type { VNode } from 'preact';
 import { useMemo } from 'preact/hooks';
+import { originalTime } from '../../model/imported.ts';
 import { linksIn } from '../../model/quote.ts';
 import { copiedReply } from '../../model/reply-copy.ts';
 import { plainText } from '../../model/text.ts';
@@ -14,6 +15,7 @@ import { nameOf } from '../ui/name.ts';
 import { targetOf } from '../ui/text.tsx';
 import { t } from '../words.ts';
 import { RequestCard } from './acknowledge.tsx';
+import { ImportMark } from './imported.tsx';
 import { PagePreviews } from './page-previews.tsx';
 import { roomNameOf } from './places.ts';
 import { ProvisionalMark } from './provisional.tsx';
@@ -44,7 +46,7 @@ function LinkPreview({ room, seq }: { room: string; seq: string }): VNode | null
   const event = useMessage(room, seq);
   if (event === undefined) return null;
   if (!event) return <small class="link-preview">{t('preview-unavailable')}</small>;
-  const { sender = '', time = '', text = '' } = event;
+  const { sender = '', text = '' } = event;
   return (
     <a class="link-preview" tabIndex={-1} href={`/rooms/${room}/${seq}`}>
       <header>
@@ -53,8 +55,9 @@ function LinkPreview({ room, seq }: { room: string; seq: string }): VNode | null
           <PersonName id={sender} />
         </strong>
         <small>
-          {roomNameOf(room)} · {dayAndTimeOf(Date.parse(time))}
+          {roomNameOf(room)} · {dayAndTimeOf(Date.parse(originalTime(event)))}
         </small>
+        {event.imported && <ImportMark event={event} />}
       </header>
       <p dir="auto">{plainText(text).slice(0, MAX_PREVIEW_LENGTH)}</p>
     </a>

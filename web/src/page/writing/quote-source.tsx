@@ -42,7 +42,8 @@ function OutsiderSource(props: Props): VNode {
   return <SourceLine {...props} isOpen={isPublic} />;
 }
 
-function SourceLine({ head: { author, roomName, time }, room, seq, isOpen }: Props & { isOpen: boolean }): VNode {
+function SourceLine({ head, room, seq, isOpen }: Props & { isOpen: boolean }): VNode {
+  const { author, roomName, time, messenger } = head;
   const name = <strong dir="auto">{author}</strong>;
   return (
     <p class="quote-source">
@@ -55,6 +56,7 @@ function SourceLine({ head: { author, roomName, time }, room, seq, isOpen }: Pro
           {shortDateTimeOf(time)}
         </small>
       )}
+      {messenger && <small class="import-mark"> {t('import-mark', { source: messenger })}</small>}
     </p>
   );
 }

@@ -2,6 +2,7 @@
 import type { VNode } from 'preact';
 import { useEffect, useMemo, useRef, useState } from 'preact/hooks';
 import type { ListFilesResponseJson } from '../../gen/hansard/v1/message_pb.ts';
+import { originalTime } from '../../model/imported.ts';
 import { dayAndTimeOf } from '../../model/time.ts';
 import type { EventJson } from '../../shared/messages.ts';
 import { Files } from '../files/lazy.ts';
@@ -11,6 +12,7 @@ import { PersonName } from '../ui/avatar.tsx';
 import { Empty } from '../ui/states.tsx';
 import { t } from '../words.ts';
 import { ListState } from './dialogs.tsx';
+import { ImportMark } from './imported.tsx';
 import { coalesced, followRoom, type Listed } from './reading.ts';
 
 /** The number of messages shown per step. It is small, because each of their pictures is fetched. */
@@ -55,7 +57,8 @@ export function RoomFiles({ room }: { room: string }): VNode {
         {listed.items?.map(event => (
           <li key={event.seq}>
             <a href={`/rooms/${room}/${event.seq}`} title={t('show-in-room')}>
-              <PersonName id={event.sender ?? ''} /> · {dayAndTimeOf(Date.parse(event.time ?? ''))}
+              <PersonName id={event.sender ?? ''} /> · {dayAndTimeOf(Date.parse(originalTime(event)))}{' '}
+              {event.imported && <ImportMark event={event} />}
             </a>
             <Files event={{ ...event, room }} among={listed.items} tabIndex={0} />
           </li>

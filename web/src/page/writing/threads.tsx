@@ -4,7 +4,7 @@ import { CornerDownRight, MessageSquareReply, X } from 'lucide';
 import type { VNode } from 'preact';
 import { plainText } from '../../model/text.ts';
 import type { Entry } from '../../model/timeline.ts';
-import { isDm } from '../../shared/messages.ts';
+import { type EventJson, isDm } from '../../shared/messages.ts';
 import { drafted, draftOf, externalChanges, putDraft } from '../drafts.ts';
 import { panel } from '../panel/open.ts';
 import { mayPostIn, showThread } from '../room/actions.ts';
@@ -25,10 +25,17 @@ interface ThreadProps {
   threadSeq: string;
 }
 
+/** Returns a message from the room's loaded history, which is all that there is while offline. */
+function loadedMessage(room: string, seq: string): EventJson | undefined {
+  const entry = openedRoom(room)?.find(Number(seq));
+  return entry?.text ? { ...entry.event, text: entry.text } : undefined;
+}
+
 /** The start of a thread's root message, which may be far up in the history. */
-function FirstWords({ room, threadSeq, prefix }: ThreadProps & { prefix?: string }): VNode {
-  const first = useMessage(room, threadSeq);
-  if (!first) return <span>{t('in-thread')}</span>;
+function FirstWords({ room, threadSeq, prefix, unknown }: ThreadProps & { prefix?: string; unknown?: string }): VNode {
+  const current = useMessage(room, threadSeq);
+  const first = current === undefined ? loadedMessage(room, threadSeq) : current;
+  if (!first) return <span>{unknown ?? t('in-thread')}</span>;
   return (
     <span>
       {prefix} <PersonName id={first.sender ?? ''} />: {plainText(first.text ?? '').slice(0, MAX_PREVIEW_LENGTH)}
@@ -106,7 +113,7 @@ export function NewReplies({ open }: { open: OpenRoom }): VNode {
             <button type="button" class="answers" onClick={() => showThread(last)}>
               <Icon of={MessageSquareReply} size={16} />
               <strong>{t('thread-news', { replies: replies.length })}</strong>
-              <FirstWords room={open.id} threadSeq={String(root)} />
+              <FirstWords room={open.id} threadSeq={String(root)} unknown={t('thread-unknown')} />
             </button>
             <button
               type="button"

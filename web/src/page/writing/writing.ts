@@ -19,6 +19,7 @@ export { Fold, mayFold } from './fold.tsx';
 export { FollowBar } from './follow.tsx';
 export { FormatBar, FormatButton, formatByKey } from './format.tsx';
 export { HookEvent } from './hook-event.tsx';
+export { ImportedEvent, ImportMark } from './imported.tsx';
 export { changeRefused, SendOptions } from './later.tsx';
 export { BelowMessage, UnsentNote } from './message.tsx';
 export { MessageMenu } from './message-menu.tsx';

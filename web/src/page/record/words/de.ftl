@@ -228,6 +228,8 @@ deed = { $kind ->
         [act_asked] hat eine Genehmigung beantragt
         [act_confirmed] hat einen Antrag genehmigt
         [act_refused] hat einen Antrag abgelehnt
+        [import_requested] hat einen Import beantragt
+        [import_ended] hat einen Import beendet
        *[other] { $kind }
     }
 
@@ -384,6 +386,9 @@ quarantine-state = { $state ->
 release-file = Datei freigeben
 release-file-text = Diese Datei wurde nicht auf Viren geprüft. Alle, die die Nachricht sehen, können sie dann öffnen. Ihr Name und der Grund werden im Audit-Log protokolliert.
 release-why = Grund
+
+## Importierter Verlauf
+audit-imported = Aufgezeichnet { $time } durch Import { $number }. Absender (im Export { $author }) und ursprüngliche Zeit sind ungeprüfte Angaben.
 
 ## Isolation und Failover
 audit-recovered = Nach einem Failover von den Datenträgern des Standorts wiederhergestellt. Ursprünglich gesendet: { $time }.

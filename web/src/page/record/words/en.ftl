@@ -228,6 +228,8 @@ deed = { $kind ->
         [act_asked] requested approval
         [act_confirmed] approved a request
         [act_refused] rejected a request
+        [import_requested] requested an import
+        [import_ended] ended an import
        *[other] { $kind }
     }
 
@@ -379,6 +381,9 @@ quarantine-state = { $state ->
 release-file = Release file
 release-file-text = This file hasn't been scanned for viruses. Everyone who can see the message will be able to open it. Your name and reason are recorded in the audit log.
 release-why = Reason
+
+## Imported history
+audit-imported = Recorded { $time } by import { $number }. The author ({ $author } in the export) and the original time are claims.
 
 ## Isolation and failover
 audit-recovered = Recovered from the office's disks after a failover. Originally sent { $time }.

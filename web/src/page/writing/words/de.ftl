@@ -51,6 +51,7 @@ thread-news = { $replies ->
         [one] Neue Antwort auf
        *[other] { $replies } neue Antworten auf
     }
+thread-unknown = eine frühere Nachricht
 thread-dismiss = Ausblenden
 quote-message = Zitieren
 forward = Weiterleiten
@@ -313,3 +314,25 @@ pin = Für alle anheften
 save-for-later = Für später speichern
 saved-for-later = Nachricht gespeichert
 search-for = Nachrichten mit „{ $words }“ suchen
+
+## Importierter Verlauf
+import-mark = aus { $source }
+import-title = Importierte Nachricht
+import-explanation = Am { $date } aus { $source } importiert. Absender, Zeit und Text stammen aus dem Export. Hansard hat sie nicht selbst aufgezeichnet.
+event-import = { $kind ->
+        [imported] { $who } hat am { $date } den Verlauf aus { $source } importiert
+        [room_created] Der Raum { $name } wurde in { $source } erstellt
+        [conversation] Diese Unterhaltung begann in { $source }
+        [joined] { $people ->
+            [one] { $who } war Mitglied in { $source }
+           *[other] { $who } waren Mitglieder in { $source }
+        }
+        [left] { $people ->
+            [one] { $who } war in { $source } beteiligt
+           *[other] { $who } waren in { $source } beteiligt
+        }
+        [pinned] Eine Nachricht wurde in { $source } angeheftet
+        [archived] Dieser Raum wurde in { $source } archiviert
+       *[other] Aus { $source } importiert: { $kind }
+    }
+peer-inactive = { $name } hat kein aktives Konto und kann neue Nachrichten nicht lesen.

@@ -51,6 +51,7 @@ thread-news = { $replies ->
         [one] New reply to
        *[other] { $replies } new replies to
     }
+thread-unknown = an earlier message
 thread-dismiss = Dismiss
 quote-message = Quote
 forward = Forward
@@ -301,3 +302,22 @@ pin = Pin for everyone
 save-for-later = Save for later
 saved-for-later = Saved for later
 search-for = Search messages for “{ $words }”
+
+## Imported history
+import-mark = from { $source }
+import-title = Imported message
+import-explanation = Imported from { $source } on { $date }. The author, time and text are as stated in the export. Hansard didn't witness them.
+event-import = { $kind ->
+        [imported] { $who } imported history from { $source } on { $date }
+        [room_created] The room { $name } was created in { $source }
+        [conversation] This conversation began in { $source }
+        [joined] { $people ->
+            [one] { $who } was a member in { $source }
+           *[other] { $who } were members in { $source }
+        }
+        [left] { $who } took part in { $source }
+        [pinned] A message was pinned in { $source }
+        [archived] This room was archived in { $source }
+       *[other] Imported from { $source }: { $kind }
+    }
+peer-inactive = { $name } has no active account, and can't read new messages.
