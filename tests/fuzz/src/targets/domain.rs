@@ -61,6 +61,7 @@ fn contents() -> Vec<Vec<u8>> {
         call: field(""),
         also_in_room: field(""),
         previews: field("a preview"),
+        imported: field("slack\n7\n\n5.000001\nU1"),
         gone: field("4 17 18"),
         files: field("a file"),
         verdict: field("a verdict"),
