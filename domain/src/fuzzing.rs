@@ -18,6 +18,7 @@ use crate::meta::compliance::throttle;
 use crate::model::acknowledgement::{AckQuota, AckRequest, Acknowledgement};
 use crate::model::draft::{CurrentDraft, DraftQuota};
 use crate::model::hook::Hook;
+use crate::model::import::{AuthorSpan, ImportKey, ImportedItem, ImportedRoom};
 use crate::model::link_preview::PreviewRow;
 use crate::model::member::Member;
 use crate::model::reactions::{decode_kinds, decode_own, encode_kinds, encode_own};
@@ -35,8 +36,9 @@ use crate::store::rows::Table;
 
 pub const EVENT_KEY_BYTES: usize = 24;
 
-/// Decodes a row's value in its table's format, and encodes it again. `key` is used for [`Table::Book`], and for
-/// [`Table::Event`], where it must have [`EVENT_KEY_BYTES`] bytes. Values without a format are returned unchanged.
+/// Decodes a row's value in its table's format, and encodes it again. `key` is used for [`Table::Book`] and
+/// [`Table::Imported`], and for [`Table::Event`], where it must have [`EVENT_KEY_BYTES`] bytes. Values without a format
+/// are returned unchanged.
 pub fn row(table: Table, key: &[u8], bytes: &Bytes) -> Result<Vec<u8>, CodecError> {
     Ok(match table {
         Table::Head => {
@@ -109,6 +111,12 @@ pub fn row(table: Table, key: &[u8], bytes: &Bytes) -> Result<Vec<u8>, CodecErro
         Table::AckQuota => AckQuota::decode(bytes)?.encode(),
         Table::Hook => Hook::decode(bytes)?.encode(),
         Table::LinkPreview => PreviewRow::decode(bytes)?.encode(),
+        Table::Imported => match key.first().copied() {
+            Some(ImportKey::ROOM) => ImportedRoom::decode(bytes)?.encode(),
+            Some(ImportKey::ITEM) => ImportedItem::decode(bytes)?.encode(),
+            Some(ImportKey::AUTHOR) => AuthorSpan::decode(bytes)?.encode(),
+            _ => SeqRow::decode(bytes)?.encode(),
+        },
         Table::Review => ReviewItem::decode(bytes)?.encode(),
         Table::OfficeState => OfficeState::decode(bytes)?.encode(),
         Table::Cut => Partition::decode(bytes)?.encode(),

@@ -45,7 +45,7 @@ pub const LEVELS: &[Level] = &[
     },
     Level {
         release: Release { major: 0, minor: 4 },
-        summary: "strict mode for offices; failovers that report their loss and hold scheduled messages; recovery from a lost office's disks; encrypted backups; token revocations that stop scheduled messages; profile histories; erasure of profiles, room names and topics; added, weighted and confined shards; webhooks and slash commands",
+        summary: "strict mode for offices; failovers that report their loss and hold scheduled messages; recovery from a lost office's disks; encrypted backups; token revocations that stop scheduled messages; profile histories; erasure of profiles, room names and topics; added, weighted and confined shards; webhooks and slash commands; imports from other messengers",
     },
     // The next level goes here. Its features either say `since 5` in their table, or check the current level.
 ];
@@ -162,6 +162,9 @@ pub const ALSO_IN_ROOM: u64 = 4;
 
 /// The first level with link previews.
 pub const LINK_PREVIEWS: u64 = 4;
+
+/// The first level at which history can be imported from other messengers.
+pub const IMPORTS: u64 = 4;
 
 /// The newest level that this program supports.
 pub const NEWEST: u64 = LEVELS.len() as u64;

@@ -29,7 +29,7 @@ mod store;
 pub use audit_log::{record, restored};
 pub use base::{bug, ids, kind, matching, part, refusal, stored_text};
 pub use crypto::{envelope, tree};
-pub use model::{content, entry, file, hook, link_preview, room};
+pub use model::{content, entry, file, hook, import, link_preview, room};
 pub use proposal::{command, outcome};
 pub use read::office;
 pub use rules::authorize;

@@ -347,3 +347,16 @@ pub const MAX_PREVIEWS_BYTES: usize = MAX_LINK_PREVIEWS
     * (MAX_PREVIEW_URL_BYTES + MAX_PREVIEW_TITLE_BYTES + MAX_PREVIEW_DESCRIPTION_BYTES + MAX_PREVIEW_SITE_BYTES + 4);
 /// Times that the links of one message are fetched, because edits added links. An erasure rewrites each result.
 pub const MAX_PREVIEW_FETCHES: usize = 5;
+
+/// Bytes in the name of the messenger that an import comes from.
+pub const MAX_SOURCE_BYTES: usize = 32;
+/// Bytes in the id of a message or a user in another messenger's export.
+pub const MAX_SOURCE_ID_BYTES: usize = 128;
+/// Bytes in an imported entry's claim: the source, two numbers and two ids, on five lines.
+pub const MAX_CLAIM_BYTES: usize = MAX_SOURCE_BYTES + 2 * 20 + 2 * MAX_SOURCE_ID_BYTES + 4;
+/// The maximum number of imports that await approval or are approved. A company migrates a few workspaces at a time.
+pub const MAX_OPEN_IMPORTS: usize = 16;
+/// How long an approved import can write, in microseconds. It covers a weekend's migration and its retries.
+pub const IMPORT_APPROVAL_US: i64 = 7 * 24 * 3_600 * 1_000_000;
+/// The maximum number of locked accounts that one call creates. They fit in one batch of `meta`.
+pub const MAX_IMPORTED_USERS: usize = 100;

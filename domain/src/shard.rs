@@ -158,6 +158,10 @@ impl Shard {
 }
 
 fn apply_one(stage: &mut Stage<'_>, command: &Command) -> Result<Outcome, ReadFailed> {
+    if command.action.is_import() {
+        adopt_versions(stage, command);
+        return commands::import::apply(stage, command);
+    }
     let owner = requests::owner(command);
     if let Some(row) = stage.stored_outcome(&owner, command.request)? {
         let outcome = row.resolve_retry(command, |seq| match command.action.place() {
@@ -172,14 +176,7 @@ fn apply_one(stage: &mut Stage<'_>, command: &Command) -> Result<Outcome, ReadFa
         }
         return Ok(outcome);
     }
-    // A command of a higher feature level, normally `RaiseLevel`, raises the shard's level. The level never decreases.
-    if command.level > stage.warm.head.level {
-        stage.warm.head.level = command.level;
-        commands::time_index::start_if_empty(stage);
-    }
-    if command.policy > stage.warm.policy {
-        stage.set_policy(command.policy);
-    }
+    adopt_versions(stage, command);
     let loaded = load(stage, command)?;
     let done = match reauthorize(stage, command, loaded)? {
         Ok(rule) => match commands::review::check(stage, command)? {
@@ -205,6 +202,19 @@ fn apply_one(stage: &mut Stage<'_>, command: &Command) -> Result<Outcome, ReadFa
         DedupRow::encode_to(out, action.number(), &outcome, &fingerprint, |out| action.encode_fields(out));
     })?;
     Ok(outcome)
+}
+
+/// Raises the shard's feature level and policy version to those of the command. Neither ever decreases. The level is
+/// normally raised by `RaiseLevel`.
+#[inline]
+fn adopt_versions(stage: &mut Stage<'_>, command: &Command) {
+    if command.level > stage.warm.head.level {
+        stage.warm.head.level = command.level;
+        commands::time_index::start_if_empty(stage);
+    }
+    if command.policy > stage.warm.policy {
+        stage.set_policy(command.policy);
+    }
 }
 
 /// Loads the room and memberships that a command refers to, if it runs in a room.

@@ -14,6 +14,7 @@ use crate::model::file::FileStates;
 use crate::model::room::{Role, Visibility};
 use crate::proposal::command::Command;
 use crate::rules::authorize::Target;
+use crate::rules::rule_id::RuleId;
 
 /// The maximum size of an encoded entry's fixed fields: kind, flags, state, time, actor and request id.
 const FIXED_BYTES: usize = 2 + 1 + 1 + 8 + 16 + 16;
@@ -111,8 +112,8 @@ pub struct EventRow {
     pub role: Option<Role>,
     /// The room visibility that the entry sets.
     pub visibility: Option<Visibility>,
-    /// The number of messages in the room up to and including this entry. An unread count is the difference between two
-    /// such numbers.
+    /// The number of messages in the room up to and including this entry, without imported ones. An unread count is the
+    /// difference between two such numbers.
     pub messages: u64,
     /// The seq of the entry's latest edit or deletion, or 0 if there is none.
     pub changed_by: u64,
@@ -140,6 +141,22 @@ impl EventRow {
     pub(crate) fn is_recovered(&self) -> bool {
         let Body::Kept { content, .. } = &self.body else { return false };
         Content::decode(&content.open()).is_ok_and(|content| content.recovered.is_some())
+    }
+
+    /// Whether the entry is imported history, which Hansard did not witness.
+    pub fn is_imported(&self) -> bool {
+        self.rule == RuleId::OperatorsImport.number()
+    }
+
+    /// Returns the time that an imported entry claims, if its content has one, and otherwise the entry's own time.
+    pub fn original_time_us(&self) -> i64 {
+        let written_us = match &self.body {
+            Body::Kept { content, .. } if self.is_imported() => {
+                Content::decode(&content.open()).ok().and_then(|content| content.written_us())
+            }
+            _ => None,
+        };
+        written_us.unwrap_or(self.time_us)
     }
 
     /// Builds the entry's header in the audit log of `shard`.

@@ -13,6 +13,7 @@ use crate::crypto::envelope::{Body, Commitment, commit_all};
 use crate::crypto::hash::sha256_all;
 use crate::crypto::tree::{Hash, LEAF, leaf_hash};
 use crate::model::room::{Role, Visibility};
+use crate::rules::rule_id::RuleId;
 
 const VERSION: u8 = 1;
 /// The size of an encoded header without its optional fields.
@@ -95,6 +96,11 @@ impl Header {
     pub fn follows(&self, seq: u64) -> bool {
         let restored = self.kind == Kind::RoomRestored && self.target == Some(seq);
         self.seq.is_some_and(|own| own == seq + 1 || restored && own > seq)
+    }
+
+    /// Whether the entry is imported history, which Hansard did not witness.
+    pub fn is_imported(&self) -> bool {
+        self.rule == RuleId::OperatorsImport.number()
     }
 
     /// Returns the canonical encoding, which has at most 256 bytes.

@@ -314,6 +314,14 @@ kinds! {
     LinkPreview = 248, "link_preview";
     /// The author removed a message's link previews.
     LinkPreviewRemoved = 249, "link_preview_removed";
+    /// An operator began to add the history from another messenger's export to a room.
+    Imported = 215, "imported";
+    /// An operator requested the import of another messenger's export.
+    ImportRequested = 216, "import_requested";
+    /// An import was reported as complete, or was cancelled.
+    ImportEnded = 217, "import_ended";
+    /// An import created a locked account for an author who has no account.
+    AccountImported = 218, "account_imported";
 }
 
 impl Kind {

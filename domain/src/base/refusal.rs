@@ -220,6 +220,12 @@ refusals! {
     BadHookCommand = 214, "BAD_HOOK_COMMAND", InvalidArgument, "a command word starts with one of a-z, and has at most 32 of the characters a-z, 0-9, `-` and `_`";
     BadHookUrl = 215, "BAD_HOOK_URL", InvalidArgument, "the URL must be an http or https URL of at most 2,048 ASCII characters, without a user name, password or fragment";
     FileBarred = 114, "FILE_BARRED", PermissionDenied, "company policy does not allow you to send this file to this room";
+    NotImported = 233, "NOT_IMPORTED", FailedPrecondition, "this import has not prepared the room: call ImportService.ImportRoom first, and use the room that it returns";
+    RoomInUse = 234, "ROOM_IN_USE", FailedPrecondition, "users have posted in this room, so an import can no longer add members or archive it: ask an owner of the room";
+    ImportUnknown = 237, "IMPORT_UNKNOWN", NotFound, "the import does not exist: see `hansard import list`";
+    ImportNotApproved = 238, "IMPORT_NOT_APPROVED", FailedPrecondition, "the import is not approved for you: a second operator must approve it, and only the operator who requested it can run it (see `hansard import list`)";
+    ImportEnded = 239, "IMPORT_ENDED", FailedPrecondition, "the import is finished or cancelled, or its approval has expired: request a new one with `hansard import request`";
+    ImportedAccount = 240, "IMPORTED_ACCOUNT", FailedPrecondition, "this account only names an author of imported history, and cannot be changed or used to sign in: invite the user instead";
 }
 
 impl Refusal {

@@ -2,10 +2,11 @@
 //! executes it.
 
 use super::{Allowed, Done, add_withheld};
+use crate::base::ids::PersonId;
 use crate::base::kind::Kind;
 use crate::base::refusal::Refusal;
 use crate::dedup::Fingerprint;
-use crate::level::ADDED_SHARDS;
+use crate::level::{ADDED_SHARDS, IMPORTS};
 use crate::limits::{MAX_SHARDS, SLOTS};
 use crate::proposal::command::Command;
 use crate::proposal::outcome::Outcome;
@@ -35,9 +36,12 @@ pub(super) fn reuse_room(allowed: &Allowed<'_>) -> Done {
 }
 
 fn claim(stage: &mut Stage<'_>, allowed: &Allowed<'_>, method: u16, slot: Option<u16>) -> Result<Done, ReadFailed> {
-    let Command { actor, stamp_us, .. } = *allowed.command;
+    let Command { actor, stamp_us, level, .. } = *allowed.command;
+    // The cluster itself claims the ids of imported rooms.
+    let is_import = actor == PersonId::SYSTEM && level >= IMPORTS;
     // Every room creation starts here, in the user's home shard, so the quota is counted here.
     if method == Kind::RoomCreated.number()
+        && !is_import
         && let Err(refusal) = quota::count(stage, actor, Quota::Room, stamp_us)?
     {
         return Ok(Done::Refused(refusal));

@@ -39,6 +39,19 @@ pub(super) fn apply(
         return Ok(Done::Refused(refusal));
     }
     let role = if peer.is_some() || visibility == Visibility::Group { Role::Member } else { Role::Owner };
+    Ok(create(stage, allowed, at, people, visibility, Some(role)))
+}
+
+/// Adds a new room and its first entry. `people` become members with `role`, or not at all if it is `None`.
+pub(super) fn create(
+    stage: &mut Stage<'_>,
+    allowed: &Allowed<'_>,
+    at: RoomAt,
+    people: (MemberAt, Option<MemberAt>),
+    visibility: Visibility,
+    role: Option<Role>,
+) -> Done {
+    let (actor, peer) = (allowed.command.actor, people.1.map(MemberAt::person));
     let created_us = stage.warm.head.next_time(allowed.command.stamp_us);
     stage.put_room(
         at,
@@ -48,8 +61,8 @@ pub(super) fn apply(
             closed: false,
             head: 0,
             created_us,
-            members: 1 + u64::from(peer.is_some()),
-            owners: u64::from(role == Role::Owner),
+            members: role.map_or(0, |_| 1 + u64::from(peer.is_some())),
+            owners: u64::from(role == Some(Role::Owner)),
             messages: 0,
             topic_seq: 1,
             settings: RoomSettings::default(),
@@ -57,15 +70,17 @@ pub(super) fn apply(
             origin: None,
         },
     );
-    for member in [Some(people.0), people.1].into_iter().flatten() {
-        stage.put_member(member, Member::new(role, 1, 1));
-        list(stage, member, at, true);
+    if let Some(role) = role {
+        for member in [Some(people.0), people.1].into_iter().flatten() {
+            stage.put_member(member, Member::new(role, 1, 1));
+            list(stage, member, at, true);
+        }
     }
     if visibility == Visibility::Public {
         stage.put(Table::PublicRoom, at.id().as_bytes(), Some(vec![1]));
     }
-    let draft = Draft { person: peer, role: Some(role), visibility: Some(visibility), ..Draft::default() };
-    Ok(add_entry(stage, allowed, Kind::RoomCreated, at, draft))
+    let draft = Draft { person: peer, role, visibility: Some(visibility), ..Draft::default() };
+    add_entry(stage, allowed, Kind::RoomCreated, at, draft)
 }
 
 /// Reopens a DM between two users whom the policy had separated.

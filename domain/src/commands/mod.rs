@@ -15,6 +15,7 @@ use crate::model::room::{Role, Visibility};
 use crate::model::timer::Timer;
 use crate::proposal::command::{Action, Command};
 use crate::proposal::outcome::Outcome;
+use crate::rules::rule_id::RuleId;
 use crate::stage::{MemberAt, RoomAt, Stage};
 use crate::store::dyn_rows::ReadFailed;
 use crate::store::keys;
@@ -37,6 +38,7 @@ mod file_verdict;
 mod forget_marks;
 mod hide;
 mod hook;
+pub(crate) mod import;
 mod inbox;
 mod invite;
 mod join;
@@ -261,7 +263,8 @@ fn add_entry_with(
     let index = stage.warm.head.size;
     let room = stage.room_mut(at);
     room.head = if bug::is(Bug::RoomsShareSequence) { index + 1 } else { room.head + 1 };
-    room.messages += u64::from(kind.is_message());
+    // Imported messages are never unread.
+    room.messages += u64::from(kind.is_message() && allowed.rule != RuleId::OperatorsImport.number());
     let (seq, messages) = (room.head, room.messages);
     let row = EventRow {
         index,

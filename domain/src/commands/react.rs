@@ -3,6 +3,7 @@
 use super::{Allowed, Done, Draft, add_entry};
 use crate::base::kind::Kind;
 use crate::base::refusal::Refusal;
+use crate::crypto::envelope::Envelope;
 use crate::limits::MAX_REACTION_KINDS;
 use crate::model::reactions::{ReactionKind, decode_kinds, decode_own, encode_kinds, encode_own};
 use crate::stage::{RoomAt, Stage};
@@ -29,8 +30,8 @@ impl Reactions {
         })
     }
 
-    fn find(&self, allowed: &Allowed<'_>) -> Option<usize> {
-        self.kinds.iter().position(|kind| kind.content == allowed.command.content)
+    fn find(&self, reaction: &Envelope) -> Option<usize> {
+        self.kinds.iter().position(|kind| kind.content == *reaction)
     }
 
     fn save(self, stage: &mut Stage<'_>) {
@@ -41,8 +42,19 @@ impl Reactions {
 }
 
 pub(super) fn add(stage: &mut Stage<'_>, allowed: &Allowed<'_>, room: RoomAt, target: u64) -> Result<Done, ReadFailed> {
+    add_as(stage, allowed, room, target, &allowed.command.content)
+}
+
+/// Like [`add`], but counts the entry under `reaction`, which may be only a part of the command's content.
+pub(super) fn add_as(
+    stage: &mut Stage<'_>,
+    allowed: &Allowed<'_>,
+    room: RoomAt,
+    target: u64,
+    reaction: &Envelope,
+) -> Result<Done, ReadFailed> {
     let mut reactions = Reactions::load(stage, allowed, room, target)?;
-    let found = reactions.find(allowed);
+    let found = reactions.find(reaction);
     match found {
         Some(at) if reactions.own.contains(&reactions.kinds[at].first) => {
             return Ok(Done::Refused(Refusal::HasReacted));
@@ -59,7 +71,7 @@ pub(super) fn add(stage: &mut Stage<'_>, allowed: &Allowed<'_>, room: RoomAt, ta
         }
         None => {
             let first = stage.room_mut(room).head;
-            reactions.kinds.push(ReactionKind { first, count: 1, content: allowed.command.content.clone() });
+            reactions.kinds.push(ReactionKind { first, count: 1, content: reaction.clone() });
             first
         }
     };
@@ -89,7 +101,7 @@ pub(super) fn remove(
     target: u64,
 ) -> Result<Done, ReadFailed> {
     let mut reactions = Reactions::load(stage, allowed, room, target)?;
-    let found = reactions.find(allowed);
+    let found = reactions.find(&allowed.command.content);
     let Some(at) = found.filter(|at| reactions.own.contains(&reactions.kinds[*at].first)) else {
         return Ok(Done::Refused(Refusal::HasNotReacted));
     };

@@ -22,6 +22,20 @@ pub(super) fn apply(
     if is_barred_from_room(stage, allowed, room)? {
         return Ok(Done::Refused(Refusal::OnlyOwnersPost));
     }
+    let (done, root) = add(stage, allowed, room, target)?;
+    mention::index_new_message(stage, allowed.command, room)?;
+    inbox::deliver(stage, allowed.command, room, root)?;
+    Ok(done)
+}
+
+/// Adds a reply to the room and to its thread, without notifying anyone. Also returns the seq of the thread's root.
+#[inline]
+pub(super) fn add(
+    stage: &mut Stage<'_>,
+    allowed: &Allowed<'_>,
+    room: RoomAt,
+    target: u64,
+) -> Result<(Done, u64), ReadFailed> {
     let replied_to = stage.event(room, target)?.expect("authorisation found the target");
     let root = root_of(&replied_to).unwrap_or(target);
     let done = add_entry(stage, allowed, Kind::Reply, room, Draft { target: Some(root), ..Draft::default() });
@@ -34,9 +48,7 @@ pub(super) fn apply(
         }
         thread.latest.push(Reply { seq, time_us, author });
     })?;
-    mention::index_new_message(stage, allowed.command, room)?;
-    inbox::deliver(stage, allowed.command, room, root)?;
-    Ok(done)
+    Ok((done, root))
 }
 
 /// Whether the reply would also be shown in a room in which its author may only reply. Authorisation cannot check this,

@@ -9,12 +9,13 @@ use crate::base::refusal::Refusal;
 use crate::base::wire::{CodecError, Reader, Write};
 use crate::level::FIRST;
 use crate::limits::{
-    ID_TEXT_BYTES, MAX_ERASED, MAX_ERASED_BYTES, MAX_FILES_BYTES, MAX_FOUND_RULES_BYTES, MAX_HOOK_HOST_BYTES,
-    MAX_HOOK_KIND_BYTES, MAX_HOOK_URL_BYTES, MAX_MENTION_GROUPS_BYTES, MAX_MENTIONS_BYTES, MAX_NAME_BYTES,
-    MAX_OFFICE_BYTES, MAX_PICTURE_HEX_BYTES, MAX_PREVIEWS_BYTES, MAX_REACTION_BYTES, MAX_REASON_BYTES, MAX_TEXT_BYTES,
-    MAX_TIME_BYTES, MAX_TOPIC_BYTES, MAX_VERDICT_BYTES,
+    ID_TEXT_BYTES, MAX_CLAIM_BYTES, MAX_CONTENT_BYTES, MAX_ERASED, MAX_ERASED_BYTES, MAX_FILES_BYTES,
+    MAX_FOUND_RULES_BYTES, MAX_HOOK_HOST_BYTES, MAX_HOOK_KIND_BYTES, MAX_HOOK_URL_BYTES, MAX_MENTION_GROUPS_BYTES,
+    MAX_MENTIONS_BYTES, MAX_NAME_BYTES, MAX_OFFICE_BYTES, MAX_PICTURE_HEX_BYTES, MAX_PREVIEWS_BYTES,
+    MAX_REACTION_BYTES, MAX_REASON_BYTES, MAX_TEXT_BYTES, MAX_TIME_BYTES, MAX_TOPIC_BYTES, MAX_VERDICT_BYTES,
 };
 use crate::model::file::{self, Verdict as FileVerdict};
+use crate::model::import::Claim;
 
 /// The format that a value must have when an action requires valid values.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -36,6 +37,8 @@ enum Form {
     Verdict,
     /// A decimal number of microseconds UTC.
     Time,
+    /// The origin of an imported entry: see [`Claim`].
+    Claim,
 }
 
 const NO_BYTES: usize = 0;
@@ -55,6 +58,7 @@ impl Form {
             Self::Files => file::files(value).is_some(),
             Self::Verdict => FileVerdict::read(value).is_some(),
             Self::Time => value.parse::<i64>().is_ok_and(|time_us| time_us.to_string() == value),
+            Self::Claim => Claim::parse(value).is_some(),
         }
     }
 }
@@ -166,7 +170,7 @@ values! {
     verdict: Verdict = 15, MAX_VERDICT_BYTES bytes, Verdict, since 2;
     /// The author confirmed the text after a content rule's warning.
     confirmed: Confirmed = 16, NO_BYTES bytes, Flag, since 2;
-    /// For a text that was held for review: when it was written, in microseconds UTC.
+    /// For a text that was held for review, or for an imported entry: when it was written, in microseconds UTC.
     written: Written = 17, MAX_TIME_BYTES bytes, Time, since 2;
     /// For a text that was held for review: the reviewer who released it.
     reviewer: Reviewer = 18, ID_TEXT_BYTES bytes, Ids, since 2;
@@ -204,6 +208,8 @@ values! {
     also_in_room: AlsoInRoom = 37, NO_BYTES bytes, Flag, since 4;
     /// The previews of a message's links: see [`crate::link_preview::LinkPreview::format_all`].
     previews: Previews = 38, MAX_PREVIEWS_BYTES bytes, Filled, since 4;
+    /// The origin of an imported entry: see [`Claim`].
+    imported: Imported = 39, MAX_CLAIM_BYTES bytes, Claim, since 4;
 }
 
 /// The content values that an action requires and allows.
@@ -311,6 +317,28 @@ impl Content {
         self.due.as_ref()?.parse().ok()
     }
 
+    pub fn written_us(&self) -> Option<i64> {
+        self.written.as_ref()?.parse().ok()
+    }
+
+    pub fn claim(&self) -> Option<Claim> {
+        Claim::parse(self.imported.as_ref()?)
+    }
+
+    /// Whether encoded content has a claim. Unlike decoding, this allocates nothing.
+    pub fn has_claim(bytes: &[u8]) -> bool {
+        let mut reader = Reader::new(bytes, "content");
+        while let Ok(number) = reader.u8() {
+            if number == Value::Imported as u8 {
+                return true;
+            }
+            if reader.text(MAX_CONTENT_BYTES).is_err() {
+                break;
+            }
+        }
+        false
+    }
+
     pub fn attached(&self) -> Vec<file::File> {
         self.files.as_deref().and_then(file::files).unwrap_or_default()
     }
@@ -328,9 +356,9 @@ impl Content {
         self.written.is_some() || self.reviewer.is_some()
     }
 
-    /// Whether the content has a value that only the cluster may set: a release mark, a recovery mark or a picture.
+    /// Whether the content has a value that only the cluster may set: a release or recovery mark, a claim or a picture.
     pub fn is_privileged(&self) -> bool {
-        self.is_released() || self.recovered.is_some() || self.picture.is_some()
+        self.is_released() || self.recovered.is_some() || self.picture.is_some() || self.imported.is_some()
     }
 
     /// Returns the users that are mentioned by name.
@@ -402,92 +430,4 @@ impl Content {
 }
 
 #[cfg(test)]
-mod tests {
-    use super::*;
-    use proptest::prelude::*;
-
-    #[test]
-    fn decode_rejects_non_canonical_content() {
-        for bad in [&[1, 1][..], &[0, 0], &[99, 0], &[1, 0, 1, 0], &[2, 0, 1, 0], &[1, 1, 0xff], &[1, 0x80, 0x00]] {
-            assert!(Content::decode(bad).is_err(), "{bad:?}");
-        }
-        assert_eq!(Content::decode(&[]), Ok(Content::default()));
-    }
-
-    #[test]
-    fn value_numbers_ascend_and_fit_the_bit_mask() {
-        assert!(Value::ALL.is_sorted_by_key(|value| *value as u8));
-        assert!(
-            Value::ALL.iter().all(|value| (1..64).contains(&(*value as u8)) && value.level() <= crate::level::NEWEST)
-        );
-    }
-
-    #[test]
-    fn check_rejects_missing_extra_and_malformed_values() {
-        let takes = Takes::only(&[Value::Name], &[Value::Topic]);
-        let named = |name: &str, topic: Option<&str>| Content {
-            name: Some(name.into()),
-            topic: topic.map(Into::into),
-            ..Content::default()
-        };
-        for good in [named("Incident 7", None), named("ops", Some(""))] {
-            assert_eq!(takes.check(&good, FIRST), Ok(()), "{good:?}");
-        }
-        for bad in ["", " ", "two\nlines", "bell\u{7}"] {
-            assert_eq!(takes.check(&named(bad, None), FIRST), Err(Refusal::InvalidContent), "{bad:?}");
-        }
-        assert_eq!(takes.check(&Content::default(), FIRST), Err(Refusal::InvalidContent));
-        let more = Content { text: Some("x".into()), ..named("ops", None) };
-        assert_eq!(takes.check(&more, FIRST), Err(Refusal::InvalidContent));
-        assert_eq!(Takes::ANYTHING.check(&named("", None), FIRST), Ok(()));
-        let reaction = Content { reaction: Some("x".into()), ..Content::default() };
-        assert_eq!(
-            Takes::ANYTHING.check(&reaction, FIRST),
-            Err(Refusal::LevelTooLow),
-            "earlier releases cannot read it"
-        );
-        assert_eq!(Takes::ANYTHING.check(&reaction, 2), Ok(()));
-    }
-
-    #[test]
-    fn seq_lists_must_be_canonical_and_bounded() {
-        for (seqs, text) in [(vec![3], "3"), (vec![3, 7, 8, 9], "3,7-9"), ((1..=500).collect(), "1-500")] {
-            assert_eq!((seqs_text(&seqs).as_str(), super::seqs(text)), (text, Some(seqs)));
-        }
-        for bad in
-            ["", "0", "3,3", "4,3", "3-3", "3,4", "1-501", "1-499,501-502", "x", "3-", "+3", "1-18446744073709551615"]
-        {
-            assert_eq!(super::seqs(bad), None, "{bad}");
-        }
-    }
-
-    #[test]
-    fn text_bytes_matches_general_encoding() {
-        for text in ["", "x", &"é".repeat(100), &"x".repeat(MAX_TEXT_BYTES)] {
-            assert_eq!(Content::text_bytes(text), Content::text(text).encode());
-            assert_eq!(Content::text_in(&Content::text_bytes(text)), Some(text));
-        }
-    }
-
-    #[test]
-    fn decode_rejects_text_over_limit() {
-        assert!(Content::decode(&Content::text("x".repeat(MAX_TEXT_BYTES)).encode()).is_ok());
-        assert!(Content::decode(&Content::text("x".repeat(MAX_TEXT_BYTES + 1)).encode()).is_err());
-    }
-
-    proptest! {
-        #[test]
-        fn content_round_trips(text: Option<String>, name in prop::option::of("[a-z]{0,20}"), topic: Option<String>, reason: Option<String>) {
-            let content = Content { text, name, topic, reason, ..Content::default() };
-            prop_assert_eq!(Content::from_named(content.named()), Some(content.clone()));
-            prop_assert_eq!(Content::decode(&content.encode()), Ok(content));
-        }
-
-        #[test]
-        fn accepted_bytes_encode_unchanged(bytes: Vec<u8>) {
-            if let Ok(content) = Content::decode(&bytes) {
-                prop_assert_eq!(&content.encode()[..], &bytes[..]);
-            }
-        }
-    }
-}
+mod tests;

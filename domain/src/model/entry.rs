@@ -4,6 +4,7 @@ use bytes::Bytes;
 
 use crate::base::ids::{PersonId, RoomId};
 use crate::base::kind::Kind;
+use crate::model::content::Content;
 use crate::model::file::FileStates;
 use crate::model::room::{Role, Visibility};
 
@@ -33,6 +34,11 @@ pub struct Entry {
 }
 
 impl Entry {
+    /// Whether the entry is imported history. It is false once the content is deleted or erased.
+    pub fn is_imported(&self) -> bool {
+        self.kind != Kind::Imported && Content::has_claim(&self.content)
+    }
+
     /// Returns the form that may be sent to the room's followers. A concealed entry keeps only its position, so that no
     /// router of any release can reveal more.
     pub(crate) fn for_members(self) -> Self {

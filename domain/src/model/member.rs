@@ -71,6 +71,16 @@ impl Member {
         }
     }
 
+    /// Returns the row of an author of imported history who is not a member, and sees nothing.
+    pub(crate) fn without_access(since: u64) -> Self {
+        Self { intervals: Vec::new(), ..Self::new(Role::Member, since, since) }
+    }
+
+    /// Whether the user is or was a member in Hansard, and not only an author of imported history.
+    pub fn was_admitted(&self) -> bool {
+        !self.intervals.is_empty()
+    }
+
     pub fn is_current(&self) -> bool {
         self.intervals.last().is_some_and(|i| i.to.is_none())
     }

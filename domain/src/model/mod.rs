@@ -8,6 +8,7 @@ pub mod entry;
 pub(crate) mod field;
 pub mod file;
 pub mod hook;
+pub mod import;
 pub mod link_preview;
 pub(crate) mod member;
 pub(crate) mod mentions;

@@ -123,13 +123,13 @@ pub struct Room {
     pub closed: bool,
     /// The newest seq.
     pub head: u64,
-    /// The creation time, in microseconds UTC.
+    /// The creation time, in microseconds UTC. For an imported room, the original one if it is known.
     pub created_us: i64,
     /// The number of current members.
     pub members: u64,
     /// The number of current owners.
     pub owners: u64,
-    /// The number of messages, including deleted ones.
+    /// The number of messages, including deleted ones but not imported ones.
     pub messages: u64,
     /// The seq of the entry that set the topic. Initially 1.
     pub topic_seq: u64,

@@ -8,11 +8,22 @@ use crate::model::member::{Interval, Member, within};
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub struct VisibleRanges {
     intervals: Vec<Interval>,
+    is_author_span: bool,
 }
 
 impl VisibleRanges {
     pub fn new(intervals: Vec<Interval>) -> Self {
-        Self { intervals }
+        Self { intervals, is_author_span: false }
+    }
+
+    /// Returns the range from an author's first imported entry to their last. It grants no access: only holds and audit
+    /// scopes use it, and only for the imported entries in it.
+    pub(crate) fn author_span((from, to): (u64, u64)) -> Self {
+        Self { intervals: vec![Interval { from, to: Some(to) }], is_author_span: true }
+    }
+
+    pub(crate) fn is_author_span(&self) -> bool {
+        self.is_author_span
     }
 
     pub fn all() -> Self {

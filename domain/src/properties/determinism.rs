@@ -5,6 +5,7 @@ use std::collections::HashSet;
 use proptest::prelude::*;
 
 use super::any_commands;
+use super::imports::random::any_import;
 use crate::base::ids::PersonId;
 use crate::level::LIGHT_MARKS;
 use crate::model::content::Content;
@@ -81,8 +82,25 @@ proptest! {
 
     // Promise replicas-agree.
     #[test]
+    fn imported_rows_are_independent_of_commits_caches_and_restarts(
+        commands in any_import(true),
+        sizes in prop::collection::vec(1usize..20, 1..8),
+        joined in 2usize..6,
+        cached in 0usize..6,
+        reload: bool,
+    ) {
+        let batches = batches(&commands, &sizes);
+        let (one, other) = (run(&batches, 1, 1_000, false), run(&batches, joined, cached, reload));
+        prop_assert_eq!(one.outcomes, other.outcomes);
+        prop_assert_eq!(one.events, other.events);
+        prop_assert_eq!(one.root, other.root);
+        prop_assert_eq!(one.rows, other.rows);
+    }
+
+    // Promise replicas-agree.
+    #[test]
     fn batch_boundaries_affect_only_block_rows(
-        commands in any_commands(),
+        commands in prop_oneof![3 => any_commands(), 1 => any_import(true)],
         sizes in prop::collection::vec(1usize..20, 1..8),
     ) {
         let one = run(&batches(&commands, &[commands.len()]), 1, 1_000, false);

@@ -8,6 +8,7 @@ mod failover;
 mod fixture;
 pub(crate) mod golden;
 mod homes;
+mod imports;
 mod list_costs;
 mod messaging;
 mod partitions;

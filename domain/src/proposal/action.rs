@@ -1,11 +1,13 @@
 //! The actions of a room shard. One table defines them all; `docs/integrate/extending.md` says how to add one.
 
 mod codec;
+mod import;
 mod numbers;
 mod takes;
 
 use self::numbers::{
-    BUILD_TIME_INDEX, CLAIM_REMINDER, CLEAR_DRAFT, FOLLOW_THREAD, MARK_MENTION_READ, MARK_REPLIES_READ, MARK_UNREAD,
+    BUILD_TIME_INDEX, CLAIM_REMINDER, CLEAR_DRAFT, FOLLOW_THREAD, IMPORT_ARCHIVE, IMPORT_EDIT, IMPORT_MEMBER,
+    IMPORT_MESSAGE, IMPORT_PIN, IMPORT_REACTION, IMPORT_ROOM, MARK_MENTION_READ, MARK_REPLIES_READ, MARK_UNREAD,
     NOTE_LEASE, REMIND, REMIND_NOW, REUSE_ROOM, SAVE, SETTLE_HOOK, UNSAVE,
 };
 pub use self::numbers::{FORGET_MARKS, MARK_READ, SET_NOTIFY};
@@ -34,37 +36,23 @@ actions! {
     SendMessage(room) {} makes Message, takes MESSAGE, since 1;
 
     /// Posts a reply to a message. A reply to a reply joins the same thread.
-    Reply(room) {
-        target: u64,
-    } makes Reply, takes MESSAGE, since 2;
+    Reply(room) { target: u64, } makes Reply, takes MESSAGE, since 2;
 
     /// Replaces the text of the actor's own message.
-    EditMessage(room) {
-        target: u64,
-    } makes Edit, takes EDITED, since 1;
+    EditMessage(room) { target: u64, } makes Edit, takes EDITED, since 1;
 
     /// Deletes a message, which hides it from members.
-    RedactMessage(room) {
-        target: u64,
-    } makes Redaction, takes MAYBE_REASON, since 1;
+    RedactMessage(room) { target: u64, } makes Redaction, takes MAYBE_REASON, since 1;
 
-    React(room) {
-        target: u64,
-    } makes Reaction, takes REACTION, since 2;
+    React(room) { target: u64, } makes Reaction, takes REACTION, since 2;
 
     /// Removes the actor's reaction from a message.
-    Unreact(room) {
-        target: u64,
-    } makes ReactionEnded, takes REACTION, since 2;
+    Unreact(room) { target: u64, } makes ReactionEnded, takes REACTION, since 2;
 
     /// Pins a message for all members of the room.
-    Pin(room) {
-        target: u64,
-    } makes Pinned, takes NOTHING, since 2;
+    Pin(room) { target: u64, } makes Pinned, takes NOTHING, since 2;
 
-    Unpin(room) {
-        target: u64,
-    } makes Unpinned, takes NOTHING, since 2;
+    Unpin(room) { target: u64, } makes Unpinned, takes NOTHING, since 2;
 
     /// Joins a public room, rejoins a room by invitation, or unhides a room that `Leave` has hidden.
     Join(room) {} makes Joined, takes NOTHING, since 1;
@@ -78,9 +66,7 @@ actions! {
         role: Role,
     } makes Invited, takes NOTHING, since 1;
 
-    Remove(room) {
-        person: PersonId,
-    } makes Removed, takes MAYBE_REASON, since 1;
+    Remove(room) { person: PersonId, } makes Removed, takes MAYBE_REASON, since 1;
 
     SetRole(room) {
         person: PersonId,
@@ -112,24 +98,16 @@ actions! {
     OpenPosting(room) {} makes PostingOpened, takes NOTHING, since 3;
 
     /// Joins the call that a message started.
-    JoinCall(room) {
-        target: u64,
-    } makes CallJoined, takes NOTHING, since 3;
+    JoinCall(room) { target: u64, } makes CallJoined, takes NOTHING, since 3;
 
     /// Requests read confirmations for the actor's own message.
-    AskAcknowledgement(room) {
-        target: u64,
-    } makes AcknowledgementAsked, takes DUE, since 3;
+    AskAcknowledgement(room) { target: u64, } makes AcknowledgementAsked, takes DUE, since 3;
 
     /// Confirms that the actor has read a message.
-    Acknowledge(room) {
-        target: u64,
-    } makes Acknowledged, takes NOTHING, since 3;
+    Acknowledge(room) { target: u64, } makes Acknowledged, takes NOTHING, since 3;
 
     /// Reminds the users in the command's `mentioned` to confirm a message. A large room needs several such commands.
-    Remind(room) {
-        target: u64,
-    } makes nothing as REMIND, takes NOTHING, since 3;
+    Remind(room) { target: u64, } makes nothing as REMIND, takes NOTHING, since 3;
 
     /// Ends a round of `Remind` commands.
     EndReminding(room) {
@@ -185,9 +163,7 @@ actions! {
     } makes nothing as MARK_REPLIES_READ, takes NOTHING, since 3;
 
     /// Marks a mention of the actor as read, ahead of the read mark. Replicated, but adds no audit log entry.
-    MarkMentionRead(room) {
-        seq: u64,
-    } makes nothing as MARK_MENTION_READ, takes NOTHING, since 3;
+    MarkMentionRead(room) { seq: u64, } makes nothing as MARK_MENTION_READ, takes NOTHING, since 3;
 
     /// Adds a thread's replies to the actor's inbox. Replicated, but adds no audit log entry.
     FollowThread(room) {
@@ -198,17 +174,13 @@ actions! {
     } makes nothing as FOLLOW_THREAD, takes NOTHING, since 3;
 
     /// Makes the confirmation reminder for the actor's own message due now. `EndReminding` adds the entry.
-    RemindNow(room) {
-        target: u64,
-    } makes nothing as REMIND_NOW, takes NOTHING, since 3;
+    RemindNow(room) { target: u64, } makes nothing as REMIND_NOW, takes NOTHING, since 3;
 
     /// Closes a room permanently. For operators.
     Close(room) {} makes Closed, takes MAYBE_REASON, since 2;
 
     /// Makes a member an owner. For operators.
-    NameOwner(room) {
-        person: PersonId,
-    } makes OwnerNamed, takes MAYBE_REASON, since 2;
+    NameOwner(room) { person: PersonId, } makes OwnerNamed, takes MAYBE_REASON, since 2;
 
     /// Creates a branch of an unreachable room. The proposer has checked that the actor is a member of that room.
     CreateBranch(room) {
@@ -254,9 +226,7 @@ actions! {
     } makes nothing as SAVE, takes NOTHING, since 3;
 
     /// Removes a message from the actor's saved messages.
-    Unsave(room) {
-        seq: u64,
-    } makes nothing as UNSAVE, takes NOTHING, since 3;
+    Unsave(room) { seq: u64, } makes nothing as UNSAVE, takes NOTHING, since 3;
 
     /// Reserves a due reminder for a worker, so that no other worker sends it for a while.
     ClaimReminder(room) {
@@ -310,9 +280,7 @@ actions! {
     } makes PassedOn, takes NOTHING, since 3;
 
     /// Records that a user was revoked while the office was isolated, and posted in this shard during that time.
-    NoteRevokedPosted {
-        person: PersonId,
-    } makes RevokedSpoke, takes NOTHING, since 3;
+    NoteRevokedPosted { person: PersonId, } makes RevokedSpoke, takes NOTHING, since 3;
 
     /// Records refusals that a proposer or a router has counted.
     Refused {
@@ -328,15 +296,11 @@ actions! {
     } makes Refused, takes NOTHING, since 1;
 
     /// Raises the shard's feature level. Replicas that do not support the level stop at this command.
-    RaiseLevel {
-        level: u64,
-    } makes LevelRaised, takes NOTHING, since 2;
+    RaiseLevel { level: u64, } makes LevelRaised, takes NOTHING, since 2;
 
     /// Switches the shard to another policy version. Commands that were checked against an earlier version are refused
     /// afterwards.
-    SetPolicy {
-        version: u64,
-    } makes BookTaken, takes NOTHING, since 2;
+    SetPolicy { version: u64, } makes BookTaken, takes NOTHING, since 2;
 
     /// Stores a worker's position in an audit log. The worker is the actor.
     MoveCursor {
@@ -375,9 +339,7 @@ actions! {
     } makes UnsaidErased, takes UNPOSTED, since 2;
 
     /// Records a virus scanner's verdict on a message's file. The worker is the actor.
-    JudgeFile(room) {
-        target: u64,
-    } makes FileJudged, takes VERDICT, since 2;
+    JudgeFile(room) { target: u64, } makes FileJudged, takes VERDICT, since 2;
 
     /// Records the previews of a message's links. `version` is the seq of the message or edit that had the links.
     RecordPreviews(room) { target: u64, version: u64, } makes LinkPreview, takes takes::PREVIEWS, since 4;
@@ -394,14 +356,10 @@ actions! {
     } makes Reviewed, takes MAYBE_REASON, since 2;
 
     /// Releases a file that cannot be scanned, so that users can open it.
-    ReleaseFile(room) {
-        target: u64,
-    } makes FileReleased, takes VERDICT, since 2;
+    ReleaseFile(room) { target: u64, } makes FileReleased, takes VERDICT, since 2;
 
     /// Switches the shard to a revision of the legal holds. Erasures checked against an earlier one are refused.
-    FollowHolds {
-        revision: u64,
-    } makes HoldsFollowed, takes NOTHING, since 2;
+    FollowHolds { revision: u64, } makes HoldsFollowed, takes NOTHING, since 2;
 
     /// Records that the shard's home office is isolated. The content's reason names the office and the cause.
     OfficeIsolated {
@@ -493,6 +451,29 @@ actions! {
         status: u16,
         retry_after_ms: u64,
     } makes nothing as SETTLE_HOOK, takes NOTHING, since 4;
+
+    /// Creates a room for imported history, or marks an existing DM. Without a `role`, no user becomes a member.
+    ImportRoom(room) { visibility: Visibility, peer: Option<PersonId>, role: Option<Role>, }
+        makes nothing as IMPORT_ROOM, takes takes::imported_room(visibility), since 4;
+
+    /// Records that the actor runs an import in the room. It precedes that import's members and items.
+    BeginImport(room) {} makes Imported, takes takes::CLAIM, since 4;
+
+    /// Adds the actor as a member or, without a `role`, as a former author who gets no access.
+    ImportMember(room) { role: Option<Role>, } makes nothing as IMPORT_MEMBER, takes takes::CLAIM, since 4;
+
+    /// Imports a message, or a reply. An item's id is its command's request id, by which other items refer to it.
+    ImportMessage(room) { parent: Option<RequestId>, }
+        makes nothing as IMPORT_MESSAGE, takes takes::IMPORTED_MESSAGE, since 4;
+
+    /// Replaces the text of an imported message with that from a later export.
+    ImportEdit(room) { item: RequestId, } makes nothing as IMPORT_EDIT, takes takes::IMPORTED_EDIT, since 4;
+
+    ImportReaction(room) { item: RequestId, } makes nothing as IMPORT_REACTION, takes takes::IMPORTED_REACTION, since 4;
+
+    ImportPin(room) { item: RequestId, } makes nothing as IMPORT_PIN, takes takes::CLAIM, since 4;
+
+    ImportArchive(room) {} makes nothing as IMPORT_ARCHIVE, takes takes::CLAIM, since 4;
 }
 
 #[cfg(test)]

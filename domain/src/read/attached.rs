@@ -29,7 +29,8 @@ pub struct Attached {
 }
 
 /// Returns a page of the messages that a user sent with any of `files`, and the next cursor if there may be more.
-/// Redacted messages are included, since their files are kept. Erased messages are not.
+/// Redacted messages are included, since their files are kept. Erased messages are not. The first page also has the
+/// imported messages with these files, whose author is not the user who uploaded them.
 pub fn attached<R: Rows>(
     rows: &R,
     person: PersonId,
@@ -38,7 +39,12 @@ pub fn attached<R: Rows>(
 ) -> Result<(Vec<Attached>, Option<Bytes>), R::Error> {
     let from = after.map_or_else(|| person.as_bytes().to_vec(), keys::after);
     let (mut sent, mut visited, mut next) = (Vec::new(), 0, None);
-    // Each message has a deduplication row under its sender's id, which is kept as long as the room.
+    for file in files.iter().filter(|_| after.is_none()) {
+        sent.extend(super::imported::messages_with(rows, *file)?);
+    }
+    sent.sort_unstable();
+    sent.dedup();
+    // Each other message has a deduplication row under its sender's id, which is kept as long as the room.
     rows.scan(Table::Dedup, &from, &keys::end_of(person.as_bytes()), false, &mut |key, value| {
         let Ok(room) = RoomId::from_slice(&key[16..32]) else { return true };
         for (_, encoded) in expect_intact(items(value), Table::Dedup) {

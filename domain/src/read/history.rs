@@ -63,7 +63,7 @@ pub fn history<R: Rows>(
     let Some(room) = super::room(rows, room_id)? else {
         return Ok(Err(Refusal::RoomUnknown));
     };
-    let Some(member) = super::member(rows, room_id, person)? else {
+    let Some(member) = super::member(rows, room_id, person)?.filter(Member::was_admitted) else {
         return Ok(Err(non_member_refusal(&room, None)));
     };
     let head = member.visible_head(room.head);

@@ -102,7 +102,7 @@ pub fn all_memberships<R: Rows>(rows: &R, id: RoomId) -> Result<Memberships, R::
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct MemberCursor {
     head: u64,
-    /// How many seqs up to `head` are not messages. Only those can change a membership.
+    /// How many seqs up to `head` are imported or are not messages. Only those can change a membership.
     others: u64,
 }
 
@@ -128,7 +128,7 @@ pub fn changed_memberships<R: Rows>(
     if remaining > 0 {
         events::visit(rows, id, (from.head + 1, to.head), false, &mut |_, row| {
             visited += 1;
-            if !row.kind.is_message() && row.kind != Kind::RoomRestored {
+            if (!row.kind.is_message() || row.is_imported()) && row.kind != Kind::RoomRestored {
                 remaining -= 1;
                 users.push(row.actor);
                 users.extend(row.person);

@@ -15,6 +15,7 @@ pub mod first_level;
 mod followed;
 pub mod history;
 pub mod hooks;
+pub mod imported;
 pub mod labels;
 pub mod link_preview;
 pub mod members;

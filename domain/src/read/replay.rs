@@ -3,6 +3,8 @@
 //! A request keeps its original id, so it takes effect once, whether the sender's device or the office's disk delivers
 //! it first. Seqs differ between the two histories, so an entry that another refers to is found by its request id.
 
+mod imported;
+
 use super::{RecordEntry, record};
 use crate::audit_log::record::Header;
 use crate::base::ids::{PersonId, RequestId, RoomId, ShardId};
@@ -93,6 +95,9 @@ impl<R: Rows> Survivor<'_, R> {
     pub fn plan(&self, lost: &LostEntry) -> Result<Plan, R::Error> {
         let header = &lost.entry.header;
         let room = self.room_now(header.room.unwrap_or_default())?;
+        if header.is_imported() || header.kind == Kind::Imported {
+            return imported::plan(self.rows, room, lost);
+        }
         let request = match self.find_outcome(room, header)? {
             (_, Some(Outcome::Committed { .. })) => return Ok(Plan::Present),
             (_, Some(Outcome::Refused(refusal))) => return Ok(refused(refusal)),
@@ -143,15 +148,19 @@ impl<R: Rows> Survivor<'_, R> {
         if header.index < self.kept {
             return Ok(header.seq);
         }
+        if header.is_imported() {
+            return Ok(super::imported::item(self.rows, room, header.request)?.map(|item| item.seq));
+        }
         Ok(match self.find_outcome(room, header)?.1 {
             Some(Outcome::Committed { seq, .. }) => Some(seq),
             _ => None,
         })
     }
 
-    /// Whether the entry at this seq was made after the failover, and not by a replay of a text.
+    /// Whether the entry at this seq was made after the failover, and not by an import or by a replay of a text.
     fn is_newer(&self, room: RoomId, seq: u64) -> Result<bool, R::Error> {
-        Ok(super::event(self.rows, room, seq)?.is_some_and(|row| row.index >= self.kept && !row.is_recovered()))
+        let row = super::event(self.rows, room, seq)?;
+        Ok(row.is_some_and(|row| row.index >= self.kept && !row.is_recovered() && !row.is_imported()))
     }
 
     fn action(&self, room: RoomId, lost: &LostEntry, content: &Content) -> Result<Result<Action, Plan>, R::Error> {

@@ -140,7 +140,8 @@ pub(super) fn view<R: Rows>(
     }
     let awaits_message = room.messages == 0
         && matches!(room.visibility, Visibility::Direct | Visibility::Group)
-        && super::event(rows, id, 1)?.is_some_and(|created| created.actor != person);
+        && super::event(rows, id, 1)?.is_some_and(|created| created.actor != person)
+        && super::imported::room(rows, id)?.is_none_or(|imported| imported.messages == 0);
     Ok(RoomView {
         room: id,
         awaits_message,

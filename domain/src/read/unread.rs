@@ -1,4 +1,4 @@
-//! Unread counts: the messages that other users wrote and that are not redacted.
+//! Unread counts: the messages that other users wrote and that are neither redacted nor imported.
 //!
 //! Each entry stores the number of messages in its room so far, so the difference to the head costs two reads. Author
 //! and redaction are stored only in the entries themselves, so a bounded number of them is scanned.
@@ -17,6 +17,8 @@ use crate::store::rows::{Rows, Table};
 /// The maximum number of entries that are scanned per room. Beyond them, the user's own and redacted messages count as
 /// unread too, which does not matter at such a count.
 const MAX_SCANNED_PER_ROOM: usize = 1_000;
+/// With more unread entries than this that are not counted as messages, it pays to look for imported history to skip.
+const MAX_UNCOUNTED: u64 = 64;
 /// The maximum number of entries that are scanned for one response, over all rooms.
 const MAX_SCANNED_TOTAL: usize = 10_000;
 /// The maximum number of bytes that are scanned for one response, over all rooms.
@@ -99,14 +101,39 @@ fn count<R: Rows>(rows: &R, person: PersonId, id: RoomId, budget: &mut Budget) -
         marked: marked.map_or(0, |row| row.seq),
     };
     if counts.messages > 0 {
-        let seen = scan(rows, person, id, (after + 1, room.head), counts.messages, budget)?;
-        (counts.messages, counts.thread_messages) = (counts.messages - seen.excluded, seen.replies);
+        for (entries, messages) in split_at_import(rows, id, (after, room.head), (base, counts.messages))? {
+            let seen = scan(rows, person, id, entries, messages, budget)?;
+            counts.messages -= seen.excluded;
+            counts.thread_messages += seen.replies;
+        }
     }
     if after < room.head {
         let mentions = mentions::in_room(rows, person, id, &member)?;
         counts.mentions = mentions::unread_among(rows, (person, id), &mentions, after)?;
     }
     Ok(Some(counts))
+}
+
+/// An inclusive range of seqs, and the number of messages in it.
+type Part = ((u64, u64), u64);
+
+/// Splits the entries above `after` at the end of the imported history, so that this does not use up the scan's budget.
+/// `base` messages are at or below `after`, and `messages` are above it.
+fn split_at_import<R: Rows>(
+    rows: &R,
+    room: RoomId,
+    (after, head): (u64, u64),
+    (base, messages): (u64, u64),
+) -> Result<[Part; 2], R::Error> {
+    let mut split = (after, 0);
+    if head.saturating_sub(after) > messages + MAX_UNCOUNTED
+        && let Some(imported) =
+            super::imported::room(rows, room)?.filter(|it| (after + 1..=head).contains(&it.last_seq))
+        && let Some(last) = super::event(rows, room, imported.last_seq)?
+    {
+        split = (imported.last_seq, last.messages.saturating_sub(base).min(messages));
+    }
+    Ok([((after + 1, split.0), split.1), ((split.0 + 1, head), messages - split.1)])
 }
 
 /// Returns the number of messages below a seq that has no entry. A read mark may be at a seq that was lost in a
@@ -138,7 +165,7 @@ fn scan<R: Rows>(
     budget: &mut Budget,
 ) -> Result<ScanCounts, R::Error> {
     let mut left = MAX_SCANNED_PER_ROOM.min(budget.entries);
-    if left == 0 || budget.bytes == 0 {
+    if messages == 0 || left == 0 || budget.bytes == 0 {
         return Ok(ScanCounts::default());
     }
     let (mut found, mut seen) = (0, ScanCounts::default());
@@ -146,7 +173,7 @@ fn scan<R: Rows>(
         left -= 1;
         budget.entries -= 1;
         budget.bytes = budget.bytes.saturating_sub(row.max_encoded_len());
-        if row.kind.is_message() {
+        if row.kind.is_message() && !row.is_imported() {
             let is_unread = counts_as_unread(&row, person);
             found += 1;
             seen.excluded += u64::from(!is_unread);

@@ -9,7 +9,7 @@ use crate::model::member::Member;
 use crate::model::room::{Role, Room, Visibility};
 use crate::proposal::command::Action;
 use crate::rules::meeting::Meeting;
-use crate::rules::{branch, hook, room_settings};
+use crate::rules::{branch, hook, import, room_settings};
 
 pub use crate::rules::rule_id::RuleId;
 
@@ -172,6 +172,10 @@ pub fn authorize(actor: PersonId, action: &Action, facts: &Facts<'_>) -> Result<
         Action::NameOwner { person, .. } => name_owner(actor, person, facts),
         Action::Remove { .. } if actor == PersonId::SYSTEM => remove_by_policy(facts),
         Action::RedactMessage { .. } if facts.redacts => redact_sent(facts),
+        _ if action.is_import() && !facts.operator => Err(Refusal::NotOperator),
+        _ if action.is_import() => {
+            import::check(actor, action, facts.room, facts.actor).map(|()| RuleId::of_import(action))
+        }
         _ => as_member(actor, action, facts),
     }
 }

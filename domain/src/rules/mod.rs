@@ -3,6 +3,7 @@
 pub mod authorize;
 mod branch;
 mod hook;
+mod import;
 pub(crate) mod meeting;
 mod room_settings;
 pub(crate) mod rule_id;

@@ -1,6 +1,7 @@
 //! The numbered rules that audit log entries cite as the reason why an action was allowed or refused.
 
 use crate::base::refusal::Refusal;
+use crate::proposal::command::Action;
 
 /// The rule that allows or refuses an action. Its number is stored in the audit log.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
@@ -79,6 +80,9 @@ pub enum RuleId {
     HookTargetIsBarred = 182,
     /// Workers may record the previews of links to the hosts that the policy allows.
     WorkersPreviewLinks = 248,
+    /// An operator may import history with a second operator's approval. Such an entry is a claim: Hansard did not see
+    /// its actor do anything.
+    OperatorsImport = 249,
     /// `meta`: records officers may manage cases, scopes, legal holds and retention.
     OfficersKeepRecords = 30,
     /// `meta`: auditors may access the data within their scopes.
@@ -130,6 +134,11 @@ pub enum RuleId {
 impl RuleId {
     pub const fn number(self) -> u16 {
         self as u16
+    }
+
+    /// Returns the rule that an import action cites. Only the start of an import is the actor's own doing.
+    pub const fn of_import(action: &Action) -> Self {
+        if matches!(action, Action::BeginImport { .. }) { Self::OperatorsOperate } else { Self::OperatorsImport }
     }
 
     /// The refusal that a command's rule stands for, if any. The proposer has checked things that replicas cannot, so

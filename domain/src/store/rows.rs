@@ -68,6 +68,7 @@ impl Table {
                 | Self::Saved
                 | Self::Reminder
                 | Self::TimeIndex
+                | Self::Imported
         )
     }
 }
@@ -268,6 +269,10 @@ tables! {
     LinkPreview = 144,
     /// user -> a day, and the number of drafts that the user saved on that day.
     DraftQuota = 147,
+    /// kind of row, two ids -> what imports have added to rooms: their items, authors and files.
+    Imported = 148,
+    /// meta: approval request number -> an import: its manifest, approval and result.
+    Import = 149,
 }
 
 /// A read-only view of the committed rows.

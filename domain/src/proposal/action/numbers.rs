@@ -1,4 +1,5 @@
-//! The numbers of the actions that add no audit log entry. Other actions have the number of their entry's kind.
+//! The numbers of the actions that have no entry kind of their own: they add no audit log entry or, in an import, one
+//! of another action's kind. Other actions have the number of their entry's kind.
 
 /// The number of [`super::Action::MarkRead`], and the lowest number of an action that adds no audit log entry.
 pub const MARK_READ: u16 = 256;
@@ -18,3 +19,10 @@ pub(super) const BUILD_TIME_INDEX: u16 = 285;
 pub(super) const REUSE_ROOM: u16 = 320;
 pub(super) const SETTLE_HOOK: u16 = 330;
 pub(super) const CLEAR_DRAFT: u16 = 341;
+pub(super) const IMPORT_ROOM: u16 = 346;
+pub(super) const IMPORT_MEMBER: u16 = 347;
+pub(super) const IMPORT_MESSAGE: u16 = 348;
+pub(super) const IMPORT_EDIT: u16 = 349;
+pub(super) const IMPORT_REACTION: u16 = 350;
+pub(super) const IMPORT_PIN: u16 = 351;
+pub(super) const IMPORT_ARCHIVE: u16 = 352;

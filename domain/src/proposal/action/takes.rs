@@ -1,6 +1,7 @@
 //! The content values that each action requires and allows.
 
 use crate::model::content::{Takes, Value};
+use crate::model::room::Visibility;
 
 pub(super) const NOTHING: Takes = Takes::only(&[], &[]);
 /// A text, with optional mentions, attachments and markers.
@@ -51,3 +52,14 @@ pub(super) const NAME_OR_TOPIC: Takes = Takes::only(&[], &[Value::Name, Value::T
 /// A webhook's kind, and its command word and URL if the kind has them.
 pub(super) const NEW_HOOK: Takes = Takes::only(&[Value::Hook], &[Value::Name, Value::Url]);
 pub(super) const HOOK_EVENTS: Takes = Takes::only(&[], &[Value::Sent, Value::Withheld]);
+/// The claim of an imported entry, and its original time if that is known.
+pub(super) const CLAIM: Takes = Takes::only(&[Value::Imported], &[Value::Written]);
+const IMPORTED_NAME: Takes = Takes::only(&[Value::Imported, Value::Name], &[Value::Written, Value::Topic]);
+pub(super) const IMPORTED_MESSAGE: Takes =
+    Takes::only(&[Value::Imported, Value::Written, Value::Text], &[Value::Files, Value::AlsoInRoom]);
+pub(super) const IMPORTED_EDIT: Takes = Takes::only(&[Value::Imported, Value::Written, Value::Text], &[]);
+pub(super) const IMPORTED_REACTION: Takes = Takes::only(&[Value::Imported, Value::Written, Value::Reaction], &[]);
+
+pub(super) const fn imported_room(visibility: Visibility) -> Takes {
+    if matches!(visibility, Visibility::Direct | Visibility::Group) { CLAIM } else { IMPORTED_NAME }
+}
