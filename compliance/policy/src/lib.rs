@@ -65,6 +65,25 @@ pub fn decide(actor: PersonId, action: &Action, content: &Content, facts: &Facts
     Ok(Permit { actor, action: *action, level: facts.level, policy_version: facts.policy, rule })
 }
 
+/// Permits one command of an import, in the name of `actor`. The caller must have checked the import's approval, and
+/// applied the policy of `policy_version`. The rules of the room are left to `apply`, where a refusal leaves no trace.
+pub fn decide_import(
+    level: u64,
+    policy_version: u64,
+    actor: PersonId,
+    action: &Action,
+    content: &Content,
+) -> Result<Permit, Refusal> {
+    if actor == PersonId::SYSTEM || !action.is_import() {
+        return Err(Refusal::NotAllowed);
+    }
+    if action.level() > level {
+        return Err(Refusal::LevelTooLow);
+    }
+    content::check(level, action, content)?;
+    Ok(Permit { actor, action: *action, level, policy_version, rule: RuleId::of_import(action) })
+}
+
 /// The part of [`decide`] that needs only the current feature level. An action that fails this check must never be
 /// proposed: either it is always invalid, or replicas of other releases could not read it.
 pub fn check(level: u64, actor: PersonId, action: &Action, content: &Content) -> Result<(), Refusal> {
@@ -107,7 +126,7 @@ pub fn check(level: u64, actor: PersonId, action: &Action, content: &Content) ->
             | Action::ClaimHook { .. }
             | Action::SettleHook { .. }
     );
-    if actor == PersonId::SYSTEM || is_internal {
+    if actor == PersonId::SYSTEM || is_internal || action.is_import() {
         return Err(Refusal::NotAllowed);
     }
     if action.level() > level.max(FIRST) {

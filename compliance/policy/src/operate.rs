@@ -149,7 +149,7 @@ fn authorize_account_action(principal: &Principal, action: &AccountAction) -> Re
         // Whether the user is a records officer, and may decide this approval request, is checked during apply.
         AccountAction::RequestApproval(change) if change.is_compliance() => operate.or(Ok(RuleId::OfficersKeepRecords)),
         AccountAction::RequestApproval(change) if change.is_from_directory() => provision,
-        AccountAction::RequestApproval(_) => operate,
+        AccountAction::RequestApproval(_) | AccountAction::Import(_) => operate,
         AccountAction::Approve(_) | AccountAction::Reject(_) => operate.or(Ok(RuleId::OfficersKeepRecords)),
         AccountAction::Audit(
             AuditAction::Access { .. }

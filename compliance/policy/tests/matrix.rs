@@ -7,12 +7,13 @@ use std::fmt::Write;
 use std::path::Path;
 
 use hansard_domain::hook::{HookKind, HookSecret, NewHook};
-use hansard_domain::level::NEWEST;
+use hansard_domain::import::Claim;
+use hansard_domain::level::{IMPORTS, NEWEST};
 use hansard_domain::{
     Action, Content, Facts, Interval, Kind, Member, PersonId, Refusal, RequestId, Role, Room, RoomId, RoomSettings,
     RuleId, Target, Visibility,
 };
-use hansard_policy::decide;
+use hansard_policy::{decide, decide_import};
 
 const ROOM: RoomId = RoomId::from_bytes([1; 16]);
 const ACTOR: PersonId = PersonId::from_bytes([2; 16]);
@@ -54,7 +55,7 @@ fn actors() -> Vec<(&'static str, Option<Member>)> {
         ("left", Some(member(Role::Member, false, false))),
         ("removed", Some(member(Role::Member, false, true))),
         ("invited", Some(Member { invited: Some(Role::Guest), ..member(Role::Member, false, false) })),
-        ("stranger", None),
+        ("outsider", None),
     ]
 }
 
@@ -81,22 +82,22 @@ fn actions() -> Vec<(&'static str, Action, Content, Facts<'static>)> {
         ("edit other's", edit, Content::text("x"), target(OTHER)),
         ("redact own", redact, none(), target(ACTOR)),
         ("redact other's", redact, none(), target(OTHER)),
-        ("redact nothing", redact, none(), nothing),
+        ("redact an unknown message", redact, none(), nothing),
         ("react", Action::React { room: ROOM, target: 5 }, reaction(), target(OTHER)),
-        ("react to nothing", Action::React { room: ROOM, target: 5 }, reaction(), nothing),
-        ("take own reaction away", Action::Unreact { room: ROOM, target: 5 }, reaction(), target(OTHER)),
+        ("react to an unknown message", Action::React { room: ROOM, target: 5 }, reaction(), nothing),
+        ("remove own reaction", Action::Unreact { room: ROOM, target: 5 }, reaction(), target(OTHER)),
         ("reply", Action::Reply { room: ROOM, target: 5 }, Content::text("x"), target(OTHER)),
-        ("reply to nothing", Action::Reply { room: ROOM, target: 5 }, Content::text("x"), nothing),
+        ("reply to an unknown message", Action::Reply { room: ROOM, target: 5 }, Content::text("x"), nothing),
         ("pin", Action::Pin { room: ROOM, target: 5 }, none(), target(OTHER)),
-        ("take a pin away", Action::Unpin { room: ROOM, target: 5 }, none(), target(OTHER)),
-        ("set notify", Action::SetNotify { room: ROOM, notify: None }, none(), nothing),
+        ("unpin", Action::Unpin { room: ROOM, target: 5 }, none(), target(OTHER)),
+        ("set notifications", Action::SetNotify { room: ROOM, notify: None }, none(), nothing),
         ("join", Action::Join { room: ROOM }, none(), nothing),
         ("leave", Action::Leave { room: ROOM }, none(), nothing),
         ("invite guest", invite(Role::Guest), none(), nothing),
         ("invite owner", invite(Role::Owner), none(), nothing),
-        ("invite member of it", invite(Role::Member), none(), subject(Role::Member, true, false)),
-        ("invite who left", invite(Role::Member), none(), subject(Role::Member, false, false)),
-        ("invite removed", invite(Role::Member), none(), subject(Role::Member, false, true)),
+        ("invite a current member", invite(Role::Member), none(), subject(Role::Member, true, false)),
+        ("invite a user who left", invite(Role::Member), none(), subject(Role::Member, false, false)),
+        ("invite a removed user", invite(Role::Member), none(), subject(Role::Member, false, true)),
         ("remove", Action::Remove { room: ROOM, person: OTHER }, none(), subject(Role::Owner, true, false)),
         (
             "set role",
@@ -114,16 +115,16 @@ fn actions() -> Vec<(&'static str, Action, Content, Facts<'static>)> {
         ),
         ("erase", Action::Erase { room: ROOM, holds: 0, changed: 0 }, none(), nothing),
         ("expire", Action::Expire { room: ROOM, holds: 0, changed: 0 }, none(), nothing),
-        ("open a profile", Action::OpenProfile { room: ROOM }, none(), nothing),
-        ("log a profile", Action::LogProfile { room: ROOM }, none(), nothing),
+        ("open a profile history", Action::OpenProfile { room: ROOM }, none(), nothing),
+        ("log a profile change", Action::LogProfile { room: ROOM }, none(), nothing),
         ("restate", Action::Restate { room: ROOM, person: OTHER }, none(), nothing),
-        ("judge a file", Action::JudgeFile { room: ROOM, target: 9 }, none(), nothing),
+        ("record a scan verdict", Action::JudgeFile { room: ROOM, target: 9 }, none(), nothing),
         ("release a file", Action::ReleaseFile { room: ROOM, target: 9 }, none(), nothing),
         ("review", Action::Review { room: ROOM, item: 9, rejected: true }, none(), nothing),
         ("set topic", Action::SetTopic { room: ROOM }, Content { topic: Some("x".into()), ..none() }, nothing),
-        ("go on after a restore", Action::Resume { room: ROOM, kept: 9, seq: 10 }, none(), nothing),
+        ("resume after a restore", Action::Resume { room: ROOM, kept: 9, seq: 10 }, none(), nothing),
         (
-            "open a branch",
+            "create a branch",
             Action::CreateBranch { room: ROOM, origin: ROOM, since: 9, role: Role::Owner },
             none(),
             nothing,
@@ -132,7 +133,7 @@ fn actions() -> Vec<(&'static str, Action, Content, Facts<'static>)> {
         ("link a branch", Action::LinkBranch { room: ROOM }, none(), nothing),
         ("rejoin a branch", Action::RejoinBranch { room: ROOM }, none(), nothing),
         ("save", Action::Save { room: ROOM, target: 5, remind_us: 0 }, none(), target(OTHER)),
-        ("take off the saved", Action::Unsave { room: ROOM, seq: 5 }, none(), nothing),
+        ("remove from saved messages", Action::Unsave { room: ROOM, seq: 5 }, none(), nothing),
         ("claim a reminder", Action::ClaimReminder { room: ROOM, person: OTHER, seq: 5, end: false }, none(), nothing),
         ("mark replies read", Action::MarkRepliesRead { room: ROOM, root: 0, seq: 3 }, none(), nothing),
         ("mark unread", Action::MarkUnread { room: ROOM, seq: 3 }, none(), nothing),
@@ -147,9 +148,19 @@ fn actions() -> Vec<(&'static str, Action, Content, Facts<'static>)> {
         ("open posting", Action::OpenPosting { room: ROOM }, none(), nothing),
         ("join a call", Action::JoinCall { room: ROOM, target: 5 }, none(), target(OTHER)),
         ("follow a thread", Action::FollowThread { room: ROOM, target: 5, stop: false }, none(), target(OTHER)),
-        ("remind of another's", Action::RemindNow { room: ROOM, target: 5 }, none(), target(OTHER)),
-        ("ask to confirm own", Action::AskAcknowledgement { room: ROOM, target: 5 }, due(none()), target(ACTOR)),
-        ("ask to confirm other's", Action::AskAcknowledgement { room: ROOM, target: 5 }, due(none()), target(OTHER)),
+        ("remind about another's message", Action::RemindNow { room: ROOM, target: 5 }, none(), target(OTHER)),
+        (
+            "request confirmation of own",
+            Action::AskAcknowledgement { room: ROOM, target: 5 },
+            due(none()),
+            target(ACTOR),
+        ),
+        (
+            "request confirmation of other's",
+            Action::AskAcknowledgement { room: ROOM, target: 5 },
+            due(none()),
+            target(OTHER),
+        ),
         ("confirm", Action::Acknowledge { room: ROOM, target: 5 }, none(), target(OTHER)),
         ("remind", Action::Remind { room: ROOM, target: 5 }, none(), target(ACTOR)),
         ("end reminding", Action::EndReminding { room: ROOM, target: 5, any_reminded: true }, none(), target(ACTOR)),
@@ -169,7 +180,12 @@ fn actions() -> Vec<(&'static str, Action, Content, Facts<'static>)> {
             nothing,
         ),
         ("cancel scheduled", Action::CancelScheduled { room: ROOM, seq: 5 }, none(), nothing),
-        ("settle", Action::SettleScheduled { room: ROOM, person: OTHER, seq: 5, refusal: 0 }, none(), nothing),
+        (
+            "settle a scheduled message",
+            Action::SettleScheduled { room: ROOM, person: OTHER, seq: 5, refusal: 0 },
+            none(),
+            nothing,
+        ),
         ("add a webhook", add_hook, new_hook(), subject(Role::Member, true, false)),
         ("add a webhook whose bot was removed", add_hook, new_hook(), subject(Role::Member, false, true)),
         ("rotate a webhook", Action::RotateHook { room: ROOM, person: OTHER, secret }, none(), nothing),
@@ -201,6 +217,26 @@ fn actions() -> Vec<(&'static str, Action, Content, Facts<'static>)> {
     ]
 }
 
+/// The actions of an import, with valid content, as an operator would request them.
+fn import_actions() -> Vec<(&'static str, Action, Content, Facts<'static>)> {
+    let (room, item, none) = (ROOM, RequestId::from_bytes([5; 16]), Content::default);
+    let create = Action::ImportRoom { room, visibility: Visibility::Group, peer: None, role: None };
+    let reaction = Content { reaction: Some("x".into()), ..none() };
+    let actions = [
+        ("import a room", create, none()),
+        ("begin an import", Action::BeginImport { room }, none()),
+        ("import a member", Action::ImportMember { room, role: Some(Role::Owner) }, none()),
+        ("import a message", Action::ImportMessage { room, parent: None }, Content::text("x")),
+        ("import an edit", Action::ImportEdit { room, item }, Content::text("x")),
+        ("import a reaction", Action::ImportReaction { room, item }, reaction),
+        ("import a pin", Action::ImportPin { room, item }, none()),
+        ("import an archived state", Action::ImportArchive { room }, none()),
+    ];
+    let claim = Claim { source: "slack".into(), import: 1, ..Claim::default() };
+    let operator = Facts { operator: true, ..Facts::default() };
+    actions.map(|(name, action, base)| (name, action, action.imported_content(base, &claim, Some(9)), operator)).into()
+}
+
 fn matrix() -> String {
     let mut text = format!("feature level {NEWEST}: room, action, actor: rule or refusal\n");
     let archived = RoomSettings { archived: true, ..RoomSettings::default() };
@@ -211,14 +247,14 @@ fn matrix() -> String {
         ("direct", Some(room(Visibility::Direct, true))),
         ("closed public", Some(room(Visibility::Public, false))),
         ("closed private", Some(room(Visibility::Private, false))),
-        ("for good closed", Some(Room { closed: true, ..room(Visibility::Public, true) })),
-        ("no such", None),
-        ("group talk", Some(room(Visibility::Group, true))),
+        ("permanently closed", Some(Room { closed: true, ..room(Visibility::Public, true) })),
+        ("unknown", None),
+        ("group DM", Some(room(Visibility::Group, true))),
         ("archived", Some(Room { settings: archived, ..room(Visibility::Public, true) })),
         ("restricted", Some(Room { settings: restricted, ..room(Visibility::Public, true) })),
     ];
     for (state, room) in &rooms {
-        for (name, action, content, facts) in actions() {
+        for (name, action, content, facts) in actions().into_iter().chain(import_actions()) {
             writeln!(text, "\n{state} room, {name}").expect("writing to a string cannot fail");
             for (role, actor) in actors() {
                 let facts = Facts { level: NEWEST, room: room.as_ref(), actor: actor.as_ref(), ..facts };
@@ -249,7 +285,7 @@ fn access_matrix_matches_reviewed_file() {
 
 #[test]
 fn matrix_covers_every_room_action() {
-    let listed: Vec<u16> = actions().iter().map(|(_, action, ..)| action.number()).collect();
+    let listed: Vec<u16> = actions().iter().chain(&import_actions()).map(|(_, action, ..)| action.number()).collect();
     // Skip room creation, which has no existing room to check.
     let wanted = Action::EXAMPLES.iter().filter(|action| action.place().is_some() && action.visibility().is_none());
     for action in wanted {
@@ -268,6 +304,24 @@ fn action_is_refused_below_its_feature_level() {
     assert!(decide(ACTOR, &react, &content, &at(2)).is_ok());
     let barrier = Action::RaiseLevel { level: 2 };
     assert_eq!(decide(ACTOR, &barrier, &Content::default(), &at(2)), Err(Refusal::NotAllowed));
+}
+
+#[test]
+fn import_permit_is_given_only_for_import_actions_with_a_claim() {
+    for (name, action, content, _) in import_actions() {
+        let rule =
+            |level, actor, content: &Content| decide_import(level, 3, actor, &action, content).map(|it| it.rule());
+        let is_witnessed = matches!(action, Action::BeginImport { .. });
+        let expected = if is_witnessed { RuleId::OperatorsOperate } else { RuleId::OperatorsImport };
+        assert_eq!(rule(IMPORTS, ACTOR, &content), Ok(expected), "{name}");
+        assert_eq!(rule(IMPORTS - 1, ACTOR, &content), Err(Refusal::LevelTooLow), "{name}");
+        assert_eq!(rule(IMPORTS, PersonId::SYSTEM, &content), Err(Refusal::NotAllowed), "{name}");
+        let unclaimed = Content { imported: None, ..content };
+        assert_eq!(rule(IMPORTS, ACTOR, &unclaimed), Err(Refusal::InvalidContent), "{name}");
+    }
+    for (name, action, content, _) in actions() {
+        assert_eq!(decide_import(IMPORTS, 0, ACTOR, &action, &content), Err(Refusal::NotAllowed), "{name}");
+    }
 }
 
 #[test]

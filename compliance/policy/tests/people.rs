@@ -88,7 +88,7 @@ fn outcome(
 }
 
 fn matrix(policy: &Policy) -> String {
-    let mut text = "who, whom: what by which rule or refusal; \"contact\": somebody has approved it\n".to_owned();
+    let mut text = "actor, other user: action, rule or refusal; \"contact\" means an approved contact\n".to_owned();
     let room = |visibility| Room {
         visibility,
         open: true,
@@ -118,7 +118,7 @@ fn matrix(policy: &Policy) -> String {
                 let invite = Action::Invite { room: ROOM, person: OTHER, role: Role::Member };
                 let as_contact = if contact { ", contact" } else { "" };
                 for (what, result) in [
-                    ("talk", outcome(&open, &none, meeting, None, None)),
+                    ("open a DM", outcome(&open, &none, meeting, None, None)),
                     ("invite", outcome(&invite, &none, meeting, Some(&private), Some(&owner))),
                     ("find by name", if meeting.bars() { "no   PERSON_UNKNOWN" } else { "yes" }.to_owned()),
                 ] {
@@ -135,7 +135,7 @@ fn matrix(policy: &Policy) -> String {
             let stay = |contact| {
                 let people = vec![one(ACTOR, 1, own), one(OTHER, 2, theirs)];
                 let Ok(leaves) = members_to_evict(policy, people, |_| Ok::<_, std::convert::Infallible>(contact));
-                if leaves.is_empty() { "yes" } else { "no   who came later is removed" }
+                if leaves.is_empty() { "yes" } else { "no   the later member is removed" }
             };
             writeln!(text, "  {:<24} {join}", "join their public room").expect("writing to a string cannot fail");
             writeln!(text, "  {:<24} {}", "stay in one room", stay(false)).expect("writing to a string cannot fail");
