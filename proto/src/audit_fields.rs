@@ -54,9 +54,16 @@ pub fn known_checkpoints(known: &[v1::KnownCheckpoint]) -> Checked<Vec<(ShardId,
 
 pub fn audit_event_filter(request: &v1::ListDeedsRequest) -> Checked<RecordFilter> {
     let kind = |name: &str| {
-        let approval_kinds = [Kind::ActAsked, Kind::ActConfirmed, Kind::ActRefused, Kind::ResetMailed];
+        let other_kinds = [
+            Kind::ActAsked,
+            Kind::ActConfirmed,
+            Kind::ActRefused,
+            Kind::ResetMailed,
+            Kind::ImportRequested,
+            Kind::ImportEnded,
+        ];
         let found =
-            AuditAction::EXAMPLES.iter().map(AuditAction::kind).chain(approval_kinds).find(|kind| kind.name() == name);
+            AuditAction::EXAMPLES.iter().map(AuditAction::kind).chain(other_kinds).find(|kind| kind.name() == name);
         found.ok_or_else(|| field(reason::INVALID_ARGUMENT, "kind", "`kind` is not a supported audit event kind"))
     };
     let kind = (!request.kind.is_empty()).then(|| kind(&request.kind)).transpose()?;

@@ -5,7 +5,7 @@ use std::path::{Path, PathBuf};
 use aws_lc_rs::{digest, rand};
 use clap::{Args, Subcommand};
 use data_encoding::{BASE64URL_NOPAD, HEXLOWER};
-use hansard_client::v1::{Act, ActState, deed::Deed};
+use hansard_client::v1::{Act, ActState, ImportManifest, deed::Deed};
 
 use super::abuse::{self, AbuseCommand};
 use crate::audit;
@@ -241,9 +241,10 @@ async fn list(client: &hansard_client::Client, options: &ConnectArgs, approvals:
             Some(Deed::BelieveTime(clocks)) => {
                 format!("trust the clocks, which showed {}", time(clocks.time.as_ref().map(|at| at.seconds)))
             }
-            None => match &approval.rescue {
-                Some(failover) => super::failover::describe_request(failover),
-                None => approval
+            None => match (&approval.rescue, &approval.import_manifest) {
+                (Some(failover), _) => super::failover::describe_request(failover),
+                (None, Some(manifest)) => format!("import history from {}", render::messenger(&manifest.source)),
+                (None, None) => approval
                     .set_office
                     .as_ref()
                     .map(|office| super::offices::describe_request(office, approval.strict))
@@ -269,7 +270,42 @@ async fn list(client: &hansard_client::Client, options: &ConnectArgs, approvals:
             state,
         ]
     });
-    render::table(&["request", "action", "requested by", "requested", "state"], rows)
+    render::table(&["request", "action", "requested by", "requested", "state"], rows)?;
+    // Listing every past manifest would bury the table. `hansard import list` has them.
+    let is_detailed = |approval: &&Act| approvals.len() == 1 || approval.state() == ActState::Open;
+    for approval in approvals.iter().filter(is_detailed) {
+        let lines = approval.import_manifest.iter().flat_map(|manifest| manifest_lines(&approval.id, manifest));
+        for line in lines {
+            print::line(&render::printable(&line))?;
+        }
+    }
+    Ok(())
+}
+
+/// Describes the export of an import request. Returns nothing if the caller may see only its source.
+fn manifest_lines(number: &str, manifest: &ImportManifest) -> Vec<String> {
+    if manifest.sha256.is_empty() {
+        return Vec::new();
+    }
+    let mut fields = vec![
+        ("File", manifest.file_name.clone()),
+        ("Workspace", manifest.workspace.clone()),
+        ("SHA-256", manifest.sha256.clone()),
+        ("Mapping SHA-256", manifest.mapping_sha256.clone()),
+        ("Matched users", manifest.matched_users.to_string()),
+        ("Locked accounts", manifest.unmatched_users.to_string()),
+        ("Rooms", manifest.rooms.to_string()),
+        ("Messages", manifest.messages.to_string()),
+        ("Files", manifest.files.to_string()),
+    ];
+    if manifest.first.is_some() {
+        let (first, last) = (render::time_cell(manifest.first), render::time_cell(manifest.last));
+        fields.push(("Period", format!("{first} to {last}")));
+    }
+    let heading =
+        format!("Request {number} imports this export. Compare it with the output of `hansard import check`:");
+    let lines = fields.into_iter().map(|(label, value)| format!("  {label:<16} {value}"));
+    [String::new(), heading].into_iter().chain(lines).collect()
 }
 
 #[cfg(test)]
@@ -281,5 +317,16 @@ mod tests {
         let step = |state: ActState| next_step(&Act { id: "7".into(), state: state.into(), ..Act::default() });
         assert!(step(ActState::Open).unwrap().ends_with("hansard operator approve 7"));
         assert_eq!((step(ActState::Done), step(ActState::Refused)), (None, None));
+    }
+
+    #[test]
+    fn manifest_is_described_only_if_the_caller_may_see_it() {
+        let hidden = ImportManifest { source: "slack".into(), ..ImportManifest::default() };
+        assert!(manifest_lines("7", &hidden).is_empty());
+        let shown = ImportManifest { file_name: "a.zip".into(), sha256: "ab".repeat(32), messages: 12, ..hidden };
+        let text = manifest_lines("7", &shown).join("\n");
+        for part in ["Request 7", "File             a.zip", "Messages         12", shown.sha256.as_str()] {
+            assert!(text.contains(part), "{text}");
+        }
     }
 }

@@ -110,3 +110,55 @@ fn operator_cannot_read_old_activity_or_decide_own_case() {
     let done = otto.ok("AccountService/ConfirmAct", json!({"id": requested["act"]["id"]}));
     assert_eq!(text(&done["act"]["state"]), "ACT_STATE_DONE");
 }
+
+// Promise two-person-rule: An import needs a second operator, who sees which file it is. Its locked accounts cannot be
+// activated, are listed only for operators and records officers, and their names can be erased.
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn import_needs_approval_and_its_accounts_stay_locked() {
+    let cluster = cluster();
+    let [alice, ann] = ["alice", "ann"].map(|name| Caller::new(&cluster, name));
+    let (olga, sha256) = (Caller::operator(&cluster, "olga"), "ab".repeat(32));
+    let manifest = json!({
+        "source": "slack", "workspace": "T1", "fileName": "acme.zip", "sha256": sha256,
+        "mappingSha256": "cd".repeat(32), "unmatchedUsers": "100", "messages": "5",
+    });
+    let number = text(&alice.ok("ImportService/RequestImport", json!({"manifest": manifest}))["import"]["number"]);
+    let adding = |ids: std::ops::Range<u32>| {
+        let users: Vec<_> = ids.map(|id| json!({"sourceId": format!("U{id}"), "name": format!("Zoe {id}")})).collect();
+        json!({"importNumber": number, "users": users})
+    };
+    assert_eq!(alice.refusal("ImportService/ImportUsers", adding(0..1)), "IMPORT_NOT_APPROVED");
+    let listed = ann.ok("AccountService/ListActs", json!({"onlyOpen": true}));
+    let hidden = &listed["acts"][0]["importManifest"];
+    assert!(hidden["source"] == "slack" && !hidden.to_string().contains("acme"), "{listed}");
+    assert!(cluster.run("alice", 0, &["operator", "acts"]).contains(&sha256));
+    assert_eq!(alice.refusal("AccountService/ConfirmAct", json!({"id": number})), "OWN_ACT");
+    let approved = olga.ok("AccountService/ConfirmAct", json!({"id": number}));
+    assert_eq!(approved["act"]["importManifest"]["fileName"], "acme.zip", "{approved}");
+
+    assert_eq!(olga.refusal("ImportService/ImportUsers", adding(0..1)), "IMPORT_NOT_APPROVED");
+    let created = alice.ok("ImportService/ImportUsers", adding(0..100));
+    let zoe = text(&created["people"][7]);
+    let name = || ann.ok("PersonService/GetPeople", json!({"ids": [zoe]}))["people"][0]["name"].to_string();
+    assert_eq!(name(), "\"Zoe 7\"");
+    for (method, request) in [("FindPeople", json!({"query": "zoe"})), ("ListPeople", json!({"pageSize": 1000}))] {
+        let is_listed =
+            |caller: &Caller| caller.ok(&format!("PersonService/{method}"), request.clone()).to_string().contains(&zoe);
+        assert_eq!((is_listed(&alice), is_listed(&ann)), (true, false), "{method}");
+    }
+    let activate = json!({"person": zoe, "active": true});
+    assert_eq!(alice.refusal("AccountService/SetPersonActive", activate), "IMPORTED_ACCOUNT");
+
+    cluster.run("alice", 0, &["audit", "forget", &zoe, "--ground", "GDPR 17"]);
+    assert_eq!(alice.ok("ImportService/ImportUsers", adding(0..100)), created);
+    assert!(!name().contains("Zoe"), "the name stays erased");
+
+    let counts = json!([{"name": "messages", "count": "5"}]);
+    let ended = alice.ok("ImportService/EndImport", json!({"importNumber": number, "imported": counts}));
+    assert_eq!(ended["import"]["state"], "IMPORT_STATE_FINISHED", "{ended}");
+    assert_eq!(alice.refusal("ImportService/ImportUsers", adding(0..1)), "IMPORT_ENDED");
+    let audit_events = alice.ok("AuditService/ListDeeds", json!({})).to_string();
+    for part in [format!("import {number}: slack export"), sha256, "imported: messages 5".to_owned()] {
+        assert!(audit_events.contains(&part), "{part}: {audit_events}");
+    }
+}

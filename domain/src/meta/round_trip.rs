@@ -7,6 +7,7 @@ use super::model::audit::{Case, Hold, Scope};
 use super::model::credential::{Credential, decode_keyring, encode_keyring};
 use super::model::encoding::{decode, encode, open_envelope, wrap_envelope};
 use super::model::failover::{FailoverCount, OfficeFailover, ShardFailover};
+use super::model::import::Import;
 use super::model::office::Office;
 use super::model::push::{PushHistory, PushSender, Subscription};
 use super::model::social::{CustomEmoji, CustomGroup, Picture, Usage};
@@ -70,6 +71,7 @@ fn audit_row(table: Table, bytes: &[u8]) -> Option<Result<Vec<u8>, CodecError>> 
         Table::Hold => Hold::decode(bytes).map(|row| row.encode()),
         // The payload's type depends on the key, so only the envelope is checked.
         Table::Keeping => open_envelope(bytes).map(wrap_envelope),
+        Table::Import => decode::<Import>(bytes).map(|row| encode(&row)),
         Table::Audited => Ok(bytes.to_vec()),
         _ => return None,
     })

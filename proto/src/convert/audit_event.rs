@@ -3,6 +3,7 @@
 use bytes::Bytes;
 use hansard_domain::meta::compliance::approvals::ApprovalAction;
 use hansard_domain::meta::compliance::audit::{AuditAction, AuditEvent, MinRetention, RetentionTarget};
+use hansard_domain::meta::compliance::imports::{ImportAction, ImportCount};
 use hansard_domain::meta::compliance::policy::Zone;
 use hansard_domain::meta::identity::{AccountAction, Attribute};
 use hansard_domain::{ErasureId, read::RecordEntry, stored_text::display_event};
@@ -63,9 +64,12 @@ pub fn audit_event(_key: &[u8], row: &[u8]) -> Option<v1::RecordDeed> {
     })
 }
 
-/// Describes an account change made by an operator or by the company's directory.
+/// Describes an import, or an account change made by an operator or by the company's directory.
 fn describe_account_change(entry: &RecordEntry) -> Option<String> {
     let action = AccountAction::from_content(entry.header.kind, &entry.content()?).ok()?;
+    if let AccountAction::Import(action) = &action {
+        return Some(describe_import(action, entry.header.epoch.unwrap_or_default()));
+    }
     if let AccountAction::LinkSubject { person, subject, .. } = action {
         return Some(format!("{person} signs in as {subject} (additional subject)"));
     }
@@ -88,6 +92,37 @@ fn describe_account_change(entry: &RecordEntry) -> Option<String> {
     })
 }
 
+/// `assigned` is the number that a request was given.
+fn describe_import(action: &ImportAction, assigned: u64) -> String {
+    match action {
+        ImportAction::Request { manifest } => {
+            let period = manifest.first_us.zip(manifest.last_us).map(|(first_us, last_us)| {
+                format!(", from {} to {}", clamped_timestamp(first_us), clamped_timestamp(last_us))
+            });
+            format!(
+                "import {assigned}: {} export {:?} with SHA-256 {}: {} messages, {} rooms, {} files{}",
+                manifest.source,
+                manifest.file_name,
+                manifest.sha256,
+                manifest.messages,
+                manifest.rooms,
+                manifest.files,
+                period.unwrap_or_default(),
+            )
+        }
+        ImportAction::End { number, cancel, imported, omitted } => {
+            let mut parts = vec![format!("{} import {number}", if *cancel { "cancelled" } else { "finished" })];
+            for (label, counts) in [("imported", imported), ("omitted", omitted)] {
+                let counts: Vec<_> =
+                    counts.iter().map(|ImportCount { name, count }| format!("{name} {count}")).collect();
+                parts.extend((!counts.is_empty()).then(|| format!("{label}: {}", counts.join(", "))));
+            }
+            parts.join("; ")
+        }
+        ImportAction::AddUser { number, person, .. } => format!("locked account {person} for import {number}"),
+    }
+}
+
 /// Describes the change that an approval request makes. Returns an empty string for changes unrelated to compliance.
 fn describe_change(change: ApprovalAction) -> String {
     match change {
@@ -99,6 +134,7 @@ fn describe_change(change: ApprovalAction) -> String {
         ApprovalAction::ResetPassword(person) => format!("password reset link for {person}"),
         ApprovalAction::LockOut(person) => format!("deactivate {person} (requested by the directory)"),
         ApprovalAction::ChangeSignIns(directory) => format!("allow {directory} to change sign-in names for one day"),
+        ApprovalAction::Import(number) => format!("import {number}"),
         ApprovalAction::SetOperator { .. }
         | ApprovalAction::SetOfficer { .. }
         | ApprovalAction::ActivatePolicy { .. }

@@ -10,6 +10,7 @@ mod entry;
 mod gap;
 mod hook;
 mod id;
+pub mod import_request;
 pub mod office;
 mod outcome;
 pub mod people;

@@ -165,6 +165,7 @@ pub fn contact_request(number: u64, request: ContactRequest) -> v1::ContactAsk {
     }
 }
 
+/// Converts an approval request. The caller adds the manifest of an import, which is stored separately.
 pub fn approval_request(number: u64, request: ApprovalRequest) -> v1::Act {
     v1::Act {
         id: number.to_string(),
@@ -181,6 +182,7 @@ pub fn approval_request(number: u64, request: ApprovalRequest) -> v1::Act {
             }
             _ => None,
         },
+        import_manifest: None,
         asked_by: person_text(request.requested_by),
         asked: optional_timestamp(request.requested_us),
         alone_at: optional_timestamp(request.auto_approve_us),
@@ -197,7 +199,7 @@ pub fn approval_request(number: u64, request: ApprovalRequest) -> v1::Act {
 /// `v1::Act`.
 fn requested_change(change: ApprovalAction) -> Option<v1::deed::Deed> {
     Some(match change {
-        ApprovalAction::SetOffice(_) | ApprovalAction::Failover { .. } => return None,
+        ApprovalAction::SetOffice(_) | ApprovalAction::Failover { .. } | ApprovalAction::Import(_) => return None,
         ApprovalAction::SetOperator { person, operator } => {
             v1::deed::Deed::SetOperator(v1::SetOperator { person: person.to_string(), operator })
         }

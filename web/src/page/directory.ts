@@ -7,7 +7,7 @@ import { cachedList } from './cached-list.ts';
 import { readAll } from './colleagues/lists.ts';
 import { hasAccounts } from './server.ts';
 import { cachePeople, call, me, personOf, rooms } from './session.ts';
-import { byName, nameOf } from './ui/name.ts';
+import { byName, isImported, nameOf } from './ui/name.ts';
 
 const PAGE = 1000;
 const MAX_PAGES = 20;
@@ -39,16 +39,18 @@ export const invitedRooms = (): Promise<RoomJson[]> => roomsBy('ROOM_FILTER_INVI
 
 /**
  * Finds users. The server searches names, user names and e-mail addresses. If it finds none, or is too old to search,
- * the list of all users is filtered by name, job title and office.
+ * the list of all users is filtered by name, job title and office. Operators and records officers can include
+ * the locked accounts of imports.
  */
-export async function findPeople(query: string, limit = 50): Promise<PersonJson[]> {
+export async function findPeople(query: string, limit = 50, withImported = false): Promise<PersonJson[]> {
+  const isWanted = (person: PersonJson): boolean => withImported || !isImported(person);
   if (hasAccounts.peek() && query.trim()) {
     const found = await call<FindPeopleResponseJson>('PersonService/FindPeople', { query, pageSize: limit });
     cachePeople(found.people ?? []);
     // A user who has no name yet is found only by their token's subject, in the fallback below.
-    if (found.people?.length) return found.people;
+    if (found.people?.some(isWanted)) return found.people.filter(isWanted);
   }
-  return (await allPeople()).filter(person => matchesPerson(person, query)).slice(0, limit);
+  return (await allPeople()).filter(person => isWanted(person) && matchesPerson(person, query)).slice(0, limit);
 }
 
 /** Sorts the current user last, because a user who types their own name probably means a namesake. */
@@ -63,11 +65,11 @@ function matchesPerson(person: PersonJson, query: string): boolean {
  * Returns the users that match the typed query, sorted by name. While a search is pending, earlier results are filtered
  * by the new query, so that Enter cannot pick a user who no longer matches.
  */
-export function useFoundPeople(query: string, limit: number): PersonJson[] {
+export function useFoundPeople(query: string, limit: number, withImported = false): PersonJson[] {
   const [found, setFound] = useState({ words: query, people: [] as PersonJson[] });
   useEffect(() => {
     let isCurrent = true;
-    findPeople(query, limit).then(
+    findPeople(query, limit, withImported).then(
       people => isCurrent && setFound({ words: query, people: people.sort(byName) }),
       () => undefined,
     );

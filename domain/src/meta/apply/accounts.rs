@@ -8,7 +8,7 @@ use crate::meta::command::MetaCommand;
 use crate::meta::command::account::AccountAction;
 use crate::meta::command::social::{SocialAction, is_handle};
 use crate::meta::compliance;
-use crate::meta::compliance::{approvals, profile_erasure};
+use crate::meta::compliance::{approvals, imports, profile_erasure};
 use crate::meta::context::{Checked, Cx};
 use crate::meta::identity::social::usage::usage;
 use crate::meta::identity::social::{avatars, emoji};
@@ -71,6 +71,7 @@ pub(super) fn apply(
         AccountAction::Audit(action) => compliance::audit::apply(cx, action),
         AccountAction::Social(action) => apply_social(cx, action),
         AccountAction::Push(action) => push::apply(cx, action),
+        AccountAction::Import(action) => imports::apply(cx, action),
     }
 }
 

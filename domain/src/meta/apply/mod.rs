@@ -7,15 +7,16 @@ use std::borrow::Cow;
 use super::cluster::{failover, nodes, placement, restore, shards};
 use super::command::account::AccountAction;
 use super::command::failover::FailoverAction;
+use super::command::import::ImportAction;
 use super::command::shards::ShardAction;
 use super::command::social::SocialAction;
 use super::command::{MetaAction, MetaCommand};
-use super::compliance::{policy, throttle};
+use super::compliance::{imports, policy, throttle};
 use super::context::Cx;
 use super::identity::{enrolment, revocation, roles};
 use super::outcome::MetaOutcome;
 use super::rows::encoding::{ClusterRow, encode_cluster};
-use super::rows::{bots, clock};
+use super::rows::{approvals, bots, clock};
 use super::view::MetaView;
 use crate::audit_log::record::{Header, RefusedCount};
 use crate::base::ids::PersonId;
@@ -139,6 +140,9 @@ pub(super) fn effect(
         MetaAction::Restore { .. } if command.actor != PersonId::SYSTEM => Err(Refusal::NotAllowed),
         MetaAction::Restore { cluster, node, .. } => {
             let restored = restore::apply(stage, view, *cluster, node);
+            if restored.is_ok() {
+                imports::cancel_approved(stage, time_us)?;
+            }
             if restored.is_ok() && command.level > view.level() {
                 raise(view, command, command.level, time_us);
             }
@@ -226,6 +230,10 @@ fn record(
         MetaAction::RaiseLevel(level) => header.epoch = Some(*level),
         MetaAction::Account(AccountAction::Social(SocialAction::EraseProfile { person, index, .. })) => {
             (header.person, header.target) = (Some(*person), Some(*index));
+        }
+        // The content cannot hold the import's number, which the request has only just been given.
+        MetaAction::Account(AccountAction::Import(ImportAction::Request { .. })) if result.is_ok() => {
+            header.epoch = Some(approvals::board(stage)?.last_request);
         }
         MetaAction::Account(action) => header.person = action.person(),
         MetaAction::Policy(action) => header.person = action.person(),

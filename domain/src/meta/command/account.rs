@@ -5,13 +5,14 @@ use std::borrow::Cow;
 use bytes::Bytes;
 
 use super::audit::AuditAction;
+use super::import::ImportAction;
 use super::push::PushAction;
 use super::social::SocialAction;
 use crate::base::ids::{CredentialId, GroupId, PersonId};
 use crate::base::kind::Kind;
 use crate::base::wire::{CodecError, Reader, Write};
 use crate::level::{
-    ACCOUNT_EXPIRY, ACCOUNTS, GOVERNED_CONTENT, LIMITED_SCOPES, MIN_RETENTION, OFFICES, SOCIAL, STATUSES,
+    ACCOUNT_EXPIRY, ACCOUNTS, GOVERNED_CONTENT, IMPORTS, LIMITED_SCOPES, MIN_RETENTION, OFFICES, SOCIAL, STATUSES,
     STRICT_OFFICES, TRUSTED_TIME, TWO_PERSON_RULE,
 };
 use crate::limits::{MAX_DATA_BYTES, MAX_ISSUER_BYTES, MAX_NOTES_BYTES, MAX_PAGE, MAX_SUBJECT_BYTES};
@@ -113,6 +114,8 @@ pub enum AccountAction {
     Social(SocialAction),
     /// A Web Push action. Requires feature level 3.
     Push(PushAction),
+    /// An action on an import. Requires feature level 4.
+    Import(ImportAction),
 }
 
 impl AccountAction {
@@ -138,6 +141,7 @@ impl AccountAction {
             Self::Audit(action) => action.kind(),
             Self::Social(action) => action.kind(),
             Self::Push(action) => action.kind(),
+            Self::Import(action) => action.kind(),
         }
     }
 
@@ -159,6 +163,7 @@ impl AccountAction {
             Self::Audit(action) => action.person(),
             Self::Social(action) => action.person(),
             Self::Push(action) => action.person(),
+            Self::Import(action) => action.person(),
             _ => None,
         }
     }
@@ -183,6 +188,7 @@ impl AccountAction {
             Self::Social(SocialAction::EraseProfile { .. }) => GOVERNED_CONTENT,
             Self::Social(_) => SOCIAL,
             Self::Push(action) => action.min_level(),
+            Self::Import(_) | Self::RequestApproval(ApprovalAction::Import(_)) => IMPORTS,
             _ => ACCOUNTS,
         }
     }
@@ -308,6 +314,7 @@ impl AccountAction {
             Self::Audit(action) => action.encode_to(&mut out),
             Self::Social(action) => action.encode_to(&mut out),
             Self::Push(action) => action.encode_to(&mut out),
+            Self::Import(action) => action.encode_to(&mut out),
         }
         out.into()
     }
@@ -366,6 +373,7 @@ impl AccountAction {
             kind if AuditAction::makes(kind) => Self::Audit(AuditAction::read(kind, r)?),
             kind if SocialAction::makes(kind) => Self::Social(SocialAction::read(kind, r)?),
             kind if PushAction::makes(kind) => Self::Push(PushAction::read(kind, r)?),
+            kind if ImportAction::makes(kind) => Self::Import(ImportAction::read(kind, r)?),
             _ => return Err(r.malformed()),
         })
     }

@@ -5,6 +5,7 @@ pub(super) mod account;
 mod action_enum;
 pub(super) mod audit;
 pub(super) mod failover;
+pub(super) mod import;
 pub(super) mod policy;
 pub(super) mod push;
 pub(super) mod shards;

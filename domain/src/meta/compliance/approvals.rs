@@ -7,7 +7,7 @@ pub use crate::meta::rows::approvals::{
 };
 
 use super::audit::cases;
-use super::{audit, policy};
+use super::{audit, imports, policy};
 use crate::base::ids::PersonId;
 use crate::base::kind::Kind;
 use crate::base::refusal::Refusal;
@@ -34,8 +34,8 @@ pub(in crate::meta) fn request(cx: &mut Cx<'_, '_>, action: ApprovalAction) -> C
         if let Err(refusal) = roles::check_can_reset(cx, person)? {
             return Ok(Err(refusal));
         }
-    } else if let ApprovalAction::EndTokens(_) = action {
-        // This request is only created implicitly, by an attempt to revoke the tokens.
+    } else if let ApprovalAction::EndTokens(_) | ApprovalAction::Import(_) = action {
+        // These requests are only created implicitly, by an attempt to revoke the tokens or together with the import.
         return Ok(Err(Refusal::InvalidAction));
     } else if action.is_from_directory() {
         if let Err(refusal) = directory_token::check_request(cx, action)? {
@@ -133,6 +133,7 @@ pub(in crate::meta) fn decide(cx: &mut Cx<'_, '_>, number: u64, approve: bool) -
             directory_token::open_sign_ins(cx, of)?;
             Ok(())
         }
+        (_, ApprovalAction::Import(import)) => imports::settle(cx, import, approve)?,
         (_, action) if action.is_compliance() => audit::settle(cx, &action, approve)?,
         _ => Ok(()),
     };

@@ -13,6 +13,7 @@ use crate::crypto::envelope::Body;
 use crate::level::GOVERNED_CONTENT;
 use crate::meta::command::MetaAction;
 use crate::meta::command::account::AccountAction;
+use crate::meta::command::import::ImportAction;
 use crate::meta::command::policy::PolicyAction;
 use crate::meta::command::social::SocialAction;
 use crate::meta::context::{Checked, Cx};
@@ -50,6 +51,7 @@ pub const fn is_profile_kind(kind: Kind) -> bool {
             | Kind::ContactAsked
             | Kind::NotesKept
             | Kind::CredentialCreated
+            | Kind::AccountImported
     )
 }
 
@@ -67,9 +69,9 @@ fn private_text(action: &MetaAction) -> Option<&str> {
     (!text.is_empty()).then_some(text)
 }
 
-/// Whether a user has ever sent a command to `meta`.
-pub fn has_sent_command<R: Rows>(rows: &R, person: PersonId) -> Result<bool, R::Error> {
-    let mut found = false;
+/// Whether a user may have profile entries: they have sent a command to `meta`, or an import created their account.
+pub fn may_have_entries<R: Rows>(rows: &R, person: PersonId) -> Result<bool, R::Error> {
+    let mut found = super::imports::is_locked_account(rows, person)?;
     rows.scan(Table::Dedup, person.as_bytes(), &keys::end_of(person.as_bytes()), false, &mut |_, _| {
         found = true;
         false
@@ -85,8 +87,9 @@ pub fn has_outcome<R: Rows>(rows: &R, person: PersonId, request: RequestId) -> R
 /// An entry of `meta` that holds user-written content. The change may have been refused.
 #[derive(Clone, Debug)]
 pub struct ProfileEntry {
-    /// The entry's header, whose actor is the author.
     pub header: Header,
+    /// The user whose profile this is: the entry's actor, or the account that an import created.
+    pub author: PersonId,
     action: MetaAction,
     texts: Vec<String>,
 }
@@ -110,6 +113,17 @@ impl ProfileEntry {
         let kind = header.refused.map_or(Some(header.kind), |refused| Kind::from_number(refused.action));
         let Body::Kept { content, .. } = body else { return None };
         let action = MetaAction::of_entry(kind.filter(|kind| is_profile_kind(*kind))?, &content.open()).ok()?;
+        if let MetaAction::Account(AccountAction::Import(ImportAction::AddUser { person, name, .. })) = action {
+            // The name is published and erased like that of any new account.
+            let attributes = Attributes::default().with(Attribute::Name, &name);
+            let made = AccountAction::MakeAccount { person, issuer: String::new(), subject: String::new(), attributes };
+            return Some(Self {
+                header: *header,
+                author: person,
+                action: MetaAction::Account(made),
+                texts: vec![name],
+            });
+        }
         let texts = match &action {
             MetaAction::Account(AccountAction::Social(SocialAction::RemoveEmoji { name })) => vec![name.clone()],
             // `private_text` excludes invitations, because accounts are created from them.
@@ -118,11 +132,13 @@ impl ProfileEntry {
             }
             action => profile_items(header.actor, action).into_iter().map(|item| item.text).collect(),
         };
-        (!texts.is_empty()).then_some(Self { header: *header, action, texts })
+        (!texts.is_empty()).then_some(Self { header: *header, author: header.actor, action, texts })
     }
 
     pub fn is_held(&self, holds: &[ResolvedExtent]) -> bool {
-        holds.iter().any(|hold| hold.has_time(self.header.time_us) && self.matches(hold))
+        // An imported name identifies the author of messages from any earlier time.
+        let is_imported = self.header.kind == Kind::AccountImported;
+        holds.iter().any(|hold| (is_imported || hold.has_time(self.header.time_us)) && self.matches(hold))
     }
 
     /// Whether the entry published a picture that is still shown and under a legal hold, even if it was uploaded before
@@ -143,7 +159,7 @@ impl ProfileEntry {
     }
 
     fn matches(&self, hold: &ResolvedExtent) -> bool {
-        hold.has_profile(self.header.actor) && self.texts.iter().any(|text| hold.has_word(text))
+        hold.has_profile(self.author) && self.texts.iter().any(|text| hold.has_word(text))
     }
 
     /// Whether other users can still read the entry's content, or the content is private. Such an entry does not
@@ -158,7 +174,7 @@ impl ProfileEntry {
     /// Returns the action that erases the entry. `holds` is the revision of the legal holds that the caller checked.
     /// `ground` is the legal basis, or empty if the entry has expired.
     pub fn erasure(&self, holds: u64, ground: &str) -> MetaAction {
-        let (person, index, ground) = (self.header.actor, self.header.index, ground.to_owned());
+        let (person, index, ground) = (self.author, self.header.index, ground.to_owned());
         MetaAction::Account(AccountAction::Social(SocialAction::EraseProfile { person, index, holds, ground }))
     }
 

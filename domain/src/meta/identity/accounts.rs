@@ -140,6 +140,9 @@ pub(in crate::meta) fn change(cx: &mut Cx<'_, '_>, person: PersonId, revision: u
         return Ok(Err(Refusal::PersonUnknown));
     }
     let before = account(cx.stage, person)?;
+    if before.attributes.has(Attribute::Imported) {
+        return Ok(Err(Refusal::ImportedAccount));
+    }
     if revision != 0 && revision != before.revision {
         return Ok(Err(Refusal::RevisionStale));
     }
@@ -253,6 +256,9 @@ pub(in crate::meta) fn link(cx: &mut Cx<'_, '_>, person: PersonId, issuer: &str,
         return Ok(Err(Refusal::PersonUnknown));
     }
     let person = merged_id(cx.stage, person)?;
+    if account(cx.stage, person)?.attributes.has(Attribute::Imported) {
+        return Ok(Err(Refusal::ImportedAccount));
+    }
     let other = enrolment::enrolled(cx.stage, issuer, subject)?.filter(|other| *other != person);
     if cx.rule == RuleId::DirectoryKeepsPeople.number() {
         // A directory may only link unclaimed subjects. It cannot merge accounts.

@@ -118,6 +118,9 @@ pub(in crate::meta) fn check_can_reset(cx: &Cx<'_, '_>, guest: PersonId) -> Chec
     if attributes.is_empty() {
         return Ok(Err(Refusal::PersonUnknown));
     }
+    if attributes.has(Attribute::Imported) {
+        return Ok(Err(Refusal::ImportedAccount));
+    }
     let privileged = cx.actor != PersonId::SYSTEM && is_privileged(cx, guest, &attributes)?;
     Ok(if privileged { Err(Refusal::IsOperator) } else { Ok(()) })
 }

@@ -62,6 +62,8 @@ pub enum ApprovalAction {
         /// Both operators confirm that the office is destroyed, so the failover does not wait for its lease to expire.
         destroyed: bool,
     },
+    /// Lets the requester run the import with this number, which is also that of the request. Requires feature level 4.
+    Import(u64),
 }
 
 impl ApprovalAction {
@@ -90,10 +92,10 @@ impl ApprovalAction {
         matches!(self, Self::LockOut(_) | Self::ChangeSignIns(_))
     }
 
-    /// Whether the request is listed as an audit event: it is a compliance change, could expose a user's messages, or
-    /// locks a user out.
+    /// Whether the request is listed as an audit event: it is a compliance change, could expose a user's messages,
+    /// locks a user out, or adds history.
     pub(in crate::meta) const fn is_audit_event(&self) -> bool {
-        self.is_compliance() || self.is_from_directory() || matches!(self, Self::ResetPassword(_))
+        self.is_compliance() || self.is_from_directory() || matches!(self, Self::ResetPassword(_) | Self::Import(_))
     }
 
     pub(in crate::meta) fn encode_to(&self, out: &mut Vec<u8>) {
@@ -163,6 +165,10 @@ impl ApprovalAction {
                 out.put_u8(18);
                 plan.put(out);
             }
+            Self::Import(number) => {
+                out.put_u8(20);
+                number.put(out);
+            }
         }
     }
 
@@ -191,6 +197,7 @@ impl ApprovalAction {
             17 => Ok(Self::ChangeSignIns(Field::read(r)?)),
             18 => Ok(Self::SetOffice(Field::read(r)?)),
             19 => Ok(Self::Failover { site: Field::read(r)?, destroyed: Field::read(r)? }),
+            20 => Ok(Self::Import(Field::read(r)?)),
             _ => Err(r.malformed()),
         }
     }

@@ -142,6 +142,8 @@ attributes! {
     Status = 83, Form::Text(320);
     /// When the user's status ends, in microseconds UTC.
     StatusUntil = 84, Form::Number;
+    /// The account only names an author of imported history. It is deactivated, and cannot be changed.
+    Imported = 85, Form::Flag;
 }
 
 impl Attribute {

@@ -106,13 +106,18 @@ impl ResolvedExtent {
 /// could see.
 pub fn in_scope(views: &[(Vec<VisibleRanges>, ResolvedExtent)], seq: u64, row: &EventRow) -> bool {
     let target = row.target.filter(|_| row.kind.reveals_target());
-    let seen = |sights: &[VisibleRanges]| sights.iter().any(|sight| sight.withholds(seq, target).is_none());
+    let applies = |sight: &&VisibleRanges| row.is_imported() || !sight.is_author_span();
+    let seen = |sights: &[VisibleRanges], extent: &ResolvedExtent| {
+        (row.is_imported() && extent.people.as_ref().is_some_and(|people| people.contains(&row.actor)))
+            || sights.iter().filter(applies).any(|sight| sight.withholds(seq, target).is_none())
+    };
     // A scheduled message was visible only to its author.
     let author = row.person.unwrap_or(row.actor);
     let author_matches = |extent: &ResolvedExtent| {
         !row.kind.is_concealed() || extent.people.as_ref().is_none_or(|people| people.contains(&author))
     };
-    views.iter().any(|(sights, extent)| extent.has_time(row.time_us) && seen(sights) && author_matches(extent))
+    let time_us = row.original_time_us();
+    views.iter().any(|(sights, extent)| extent.has_time(time_us) && seen(sights, extent) && author_matches(extent))
 }
 
 #[cfg(test)]

@@ -8,6 +8,7 @@ pub(super) mod credential;
 pub(super) mod encoding;
 pub(super) mod extent;
 pub(super) mod failover;
+pub(super) mod import;
 pub(super) mod journal_map;
 pub(super) mod names;
 pub(super) mod office;

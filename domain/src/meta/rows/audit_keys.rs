@@ -45,6 +45,8 @@ pub(crate) mod row_kind {
     pub(crate) const BOT_OWNER: u8 = 25;
     /// Keyed by a hash of an emoji's creator, name and picture: the period in which the emoji was available.
     pub(crate) const EMOJI_PERIOD: u8 = 26;
+    /// A single row: the numbers of the imports that may still be open.
+    pub(crate) const OPEN_IMPORTS: u8 = 27;
 }
 
 pub(crate) fn key(row_kind: u8, id: &[u8; 16]) -> [u8; 17] {

@@ -14,6 +14,7 @@ import { callOnce, me, personOf, request } from '../session.ts';
 import { Icon } from '../ui/icon.tsx';
 import { nameOf } from '../ui/name.ts';
 import { t } from '../words.ts';
+import { ImportManifest } from './import-manifest.tsx';
 
 const HOUR_S = 3_600;
 const DAY_S = 86_400;
@@ -31,7 +32,7 @@ export function ApprovalRequests({ only }: { only?: keyof DeedJson }): VNode | n
 }
 
 /** Describes the change that an approval request asks for. */
-function textOf({ what = {}, askedBy = '', setOffice, rescue }: ActJson): string {
+function textOf({ what = {}, askedBy = '', setOffice, rescue, importManifest }: ActJson): string {
   const name = (id = ''): string => nameOf(personOf(id).value);
   const requester = name(askedBy);
   const { setOperator, setOfficer, giveScope, liftHold, keepLess, putUpBook, resetPassword, endTokens } = what;
@@ -61,6 +62,7 @@ function textOf({ what = {}, askedBy = '', setOffice, rescue }: ActJson): string
   if (what.keepAtLeast) return t('act-keep-at-least', { who: requester });
   if (what.eraseEarly) return t('act-erase-early', { who: requester });
   if (what.believeTime) return t('act-believe-time', { who: requester });
+  if (importManifest) return t('act-import', { who: requester, source: importManifest.source ?? '' });
   if (rescue) return t('act-rescue', { who: requester, site: rescue.office ?? '', gone: rescue.gone ? 'yes' : 'no' });
   if (setOffice) {
     const hours = (span = '0s'): number => Number.parseFloat(span) / HOUR_S;
@@ -120,6 +122,7 @@ function ApprovalLine({ approval }: { approval: ActJson }): VNode {
           {textOf(approval)} {path && <a href={path}>{t('act-look')}</a>}
         </p>
         {approval.rescue && <FailoverLoss site={approval.rescue.office ?? ''} />}
+        {approval.importManifest && <ImportManifest manifest={approval.importManifest} />}
         {approval.strict !== undefined && <p>{t(approval.strict ? 'strict-on' : 'strict-off')}</p>}
         <small>{aloneAt ? t('act-alone', { time: dayAndTimeOf(Date.parse(aloneAt)) }) : t('act-waits')}</small>
       </div>

@@ -13,7 +13,7 @@ import { canGenerateSecrets } from '../secret.ts';
 import { hasRecord, isOperator, readRoles } from '../server.ts';
 import { cachePeople, me, personOf, question, request } from '../session.ts';
 import { Avatar, Outsider } from '../ui/avatar.tsx';
-import { nameOf } from '../ui/name.ts';
+import { isImported, nameOf } from '../ui/name.ts';
 import { Page } from '../ui/page.tsx';
 import { MenuItem, Popup } from '../ui/popup.tsx';
 import { Empty } from '../ui/states.tsx';
@@ -54,7 +54,7 @@ function PeopleList(): VNode {
   }, [onlyGuests]);
   useEffect(() => {
     let isCurrent = true;
-    findPeople(query, MAX_RESULTS).then(people => {
+    findPeople(query, MAX_RESULTS, !!query.trim()).then(people => {
       if (!isCurrent) return;
       cachePeople(people);
       setFound(people);
@@ -162,7 +162,7 @@ function PersonLine({ id, ends, isGuest }: LineProps): VNode | null {
         {operator && <span class="tag">{t('operator')}</span>}
         {recordsOfficer && <span class="tag">{t('officer')}</span>}
         {bot && <span class="tag">{t('bot')}</span>}
-        {inactive && <span class="tag">{t('locked-out')}</span>}
+        {inactive && <span class="tag">{t(isImported(person) ? 'imported-author' : 'locked-out')}</span>}
         {person.ends && <span class="tag">{t('account-until', { day: dateOf(Date.parse(person.ends) - 1) })}</span>}
         <Outsider id={id} />
         {person.zone === 'ZONE_DMZ' && <span class="tag">{t('zone', { zone: 'dmz' })}</span>}
@@ -173,7 +173,7 @@ function PersonLine({ id, ends, isGuest }: LineProps): VNode | null {
           </small>
         )}
       </div>
-      {id !== me.value && (
+      {id !== me.value && !isImported(person) && (
         <Popup label={t('change-person', { name: nameOf(person) })} button="⋯">
           {close => {
             const then = (action: () => void) => () => {

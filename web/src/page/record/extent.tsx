@@ -126,6 +126,7 @@ export function ExtentFields({ extent, change, isHold }: FieldsProps): VNode {
           {close => (
             <PersonPicker
               withSelf
+              withImported
               onPick={id => {
                 close();
                 change({ ...extent, people: add(people, id) });

@@ -15,4 +15,7 @@ export function detailsOf({ title, office, userName }: PersonJson = {}): string 
   return [title, office].filter(Boolean).join(' · ') || userName || '';
 }
 
+/** Whether this is a locked account that only names an author of imported history. */
+export const isImported = ({ issuer }: PersonJson): boolean => !!issuer?.startsWith('import:');
+
 export const byName = (a: PersonJson, b: PersonJson): number => nameOf(a).localeCompare(nameOf(b));

@@ -15,6 +15,8 @@ interface Props {
   onPick: (person: string) => void;
   withSelf?: boolean;
   selfHint?: string;
+  /** Includes the locked accounts of imports. */
+  withImported?: boolean;
   /** The ids of users to exclude. */
   without?: readonly string[];
   /** An item shown above the users while the query is empty. */
@@ -23,9 +25,10 @@ interface Props {
   others?: (query: string) => ChoiceItem[];
 }
 
-export function PersonPicker({ onPick, withSelf = false, selfHint, without = [], first, others }: Props): VNode {
+export function PersonPicker(props: Props): VNode {
+  const { onPick, withSelf = false, selfHint, withImported, without = [], first, others } = props;
   const [query, setQuery] = useState('');
-  const found = useFoundPeople(query, MAX_REQUESTED)
+  const found = useFoundPeople(query, MAX_REQUESTED, withImported)
     .filter(({ id = '' }) => (withSelf || id !== me.peek()) && !without.includes(id))
     .slice(0, MAX_SHOWN)
     .sort(selfLast);

@@ -7,7 +7,7 @@ use futures_util::future::join_all;
 use hansard_domain::level::TWO_PERSON_RULE;
 use hansard_domain::limits::ENTRY_BASE;
 use hansard_domain::meta::compliance::audit;
-use hansard_domain::meta::compliance::profile_erasure::has_sent_command;
+use hansard_domain::meta::compliance::profile_erasure::may_have_entries;
 use hansard_domain::meta::identity::owned_bots;
 use hansard_domain::meta::{MetaCommand, MetaOutcome};
 use hansard_domain::read::retention::Erasable;
@@ -42,13 +42,15 @@ pub(crate) async fn next_room(
     let (view, id) = (node.member.view().ok_or_else(|| reply::not_leader(None))?, shard.id());
     let is_here = |room: &RoomId| view.shard_of(*room).is_some_and(|place| place.shard == id);
     let is_next = |other: RoomId, room: Option<RoomId>| after < Some(other) && room.is_none_or(|room| other < room);
+    let imported = move |rows: &ShardRows| read::imported::next_room(rows, person, after);
+    room = shard.read_applied(imported).await.map_err(reply::reading)?.filter(|other| is_next(*other, room)).or(room);
     let withheld = move |rows: &ShardRows| read::reviews::next_withheld_room(rows, person, after);
     room = shard.read_applied(withheld).await.map_err(reply::reading)?.filter(|other| is_next(*other, room)).or(room);
-    // A profile that was last changed before feature level 4 has no history room, but has entries in `meta`.
+    // A profile that was imported, or last changed before feature level 4, has entries in `meta` but no history room.
     let profile = RoomId::of_profile(person);
     if is_here(&profile)
         && is_next(profile, room)
-        && replica(node)?.read_applied(move |rows| has_sent_command(rows, person)).await.map_err(reply::reading)?
+        && replica(node)?.read_applied(move |rows| may_have_entries(rows, person)).await.map_err(reply::reading)?
     {
         room = Some(profile);
     }

@@ -4,8 +4,9 @@ use std::sync::Arc;
 
 use hansard_domain::limits::MAX_PAGE;
 use hansard_domain::meta::cluster::failover::OFFICE_REACHABLE;
-use hansard_domain::meta::compliance::approvals;
+use hansard_domain::meta::compliance::approvals::{self, ApprovalAction};
 use hansard_domain::meta::compliance::audit::AuditAction;
+use hansard_domain::meta::compliance::imports::{ImportAction, is_locked_account};
 use hansard_domain::meta::compliance::policy::PolicyAction;
 use hansard_domain::meta::identity::{self, AccountAction, CredentialKind, NotesKind};
 use hansard_domain::meta::{self as domain, MetaAction, MetaCommand, MetaOutcome};
@@ -120,9 +121,9 @@ pub(crate) async fn change(
         };
         let act = match action {
             // Some of these actions create an approval request.
-            AccountAction::RequestApproval(_) | AccountAction::Audit(AuditAction::RequestScope { .. }) => {
-                approvals::approval_requested_at(rows, time_us)?
-            }
+            AccountAction::RequestApproval(_)
+            | AccountAction::Audit(AuditAction::RequestScope { .. })
+            | AccountAction::Import(ImportAction::Request { .. }) => approvals::approval_requested_at(rows, time_us)?,
             AccountAction::Audit(
                 AuditAction::SetRetention { .. }
                 | AuditAction::SetMinRetention { .. }
@@ -138,6 +139,8 @@ pub(crate) async fn change(
     if let Some((before, after)) = before.zip(person.as_ref()) {
         before.announce(node, after, repeated);
     }
+    // The row of an import's request lacks the manifest. Without the row, the router reads the request from the list.
+    let row = row.filter(|row| !matches!(row.action, ApprovalAction::Import(_)));
     let (act, act_row) = (act.unwrap_or_default(), row.map(|row| row.encode().into()).unwrap_or_default());
     Ok(wire::MetaChanged { time_us, repeated, person: person.map(view), act, act_row })
 }
@@ -173,10 +176,13 @@ pub(crate) fn search(
     mut after: Vec<u8>,
     limit: usize,
 ) -> Result<identity::SearchPage<domain::PersonView>, StoreError> {
-    let mut items = Vec::new();
+    let (mut items, lists_imported) = (Vec::new(), visibility.lists_imported(rows)?);
+    let is_listed = |person: PersonId| -> Result<bool, StoreError> {
+        Ok(visibility.sees(person)? && (lists_imported || !is_locked_account(rows, person)?))
+    };
     for _ in 0..MAX_SEARCH_CHUNKS {
         let remaining = limit - items.len();
-        let found = identity::find_people(rows, query, &after, remaining, |person| visibility.sees(person))?;
+        let found = identity::find_people(rows, query, &after, remaining, is_listed)?;
         items.extend(found.items);
         if !visibility.is_limited() || items.len() == limit || found.next.is_empty() {
             return Ok(identity::SearchPage { items, next: found.next });

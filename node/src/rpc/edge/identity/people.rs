@@ -191,8 +191,11 @@ pub(crate) fn page(
     after: Option<PersonId>,
     limit: usize,
 ) -> Result<(Vec<domain::PersonView>, Option<PersonId>), StoreError> {
-    let Listing { items, more } = domain::list_people(rows, after, limit)?;
+    let Listing { mut items, more } = domain::list_people(rows, after, limit)?;
     let last = items.last().filter(|_| more).map(|person| person.person);
+    if !visibility.lists_imported(rows)? {
+        items.retain(|person| !person.account.attributes.has(Attribute::Imported));
+    }
     Ok((visibility.filter_visible(items)?, last))
 }
 

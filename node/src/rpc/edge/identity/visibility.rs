@@ -3,11 +3,12 @@
 use std::sync::Arc;
 
 use hansard_domain::meta::PersonView;
+use hansard_domain::meta::compliance::audit;
 use hansard_domain::meta::compliance::policy::{FileRule, Policy, Segments, Zone};
 use hansard_domain::meta::identity::social::{Picture, ProfileField};
 use hansard_domain::meta::identity::{Account, Attribute, Attributes, OWN_ISSUER};
 use hansard_domain::{Meeting, PersonId};
-use hansard_storage::StoreError;
+use hansard_storage::{ShardRows, StoreError};
 
 use crate::{rpc::caller::Principal, shard::Rules, state::Node};
 
@@ -19,6 +20,7 @@ const RESTRICTED_ATTRIBUTES: &[Attribute] =
 pub(crate) struct Visibility {
     /// The rules and the caller to filter by. `None` means that everyone is visible.
     viewer: Option<(Arc<Rules>, PersonId)>,
+    caller: Option<Principal>,
     now_us: i64,
 }
 
@@ -27,9 +29,10 @@ impl Visibility {
     /// everyone.
     pub(crate) fn of(node: &Node, caller: Option<Principal>) -> Visibility {
         let rules = node.member.host.rules();
-        let caller = caller.filter(|caller| rules.version() > 0 && !caller.operator && !caller.provision);
+        let limited = caller.filter(|caller| rules.version() > 0 && !caller.operator && !caller.provision);
         Visibility {
-            viewer: caller.map(|caller| (rules.clone(), caller.person)),
+            viewer: limited.map(|caller| (rules.clone(), caller.person)),
+            caller,
             now_us: node.member.seams.clock.now_us(),
         }
     }
@@ -37,6 +40,13 @@ impl Visibility {
     /// Returns whether the policy restricts what the caller may see.
     pub(crate) fn is_limited(&self) -> bool {
         self.viewer.is_some()
+    }
+
+    /// Whether the caller's lists and searches include the locked accounts of imports. Only operators and records
+    /// officers need them, for holds, scopes and erasures.
+    pub(crate) fn lists_imported(&self, rows: &ShardRows) -> Result<bool, StoreError> {
+        let Some(caller) = self.caller else { return Ok(false) };
+        Ok(caller.operator || audit::is_officer(rows, caller.person)?)
     }
 
     pub(crate) fn sees(&self, person: PersonId) -> Result<bool, StoreError> {

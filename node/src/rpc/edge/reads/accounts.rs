@@ -1,12 +1,12 @@
 //! Read handlers of `AccountService`.
 
-use hansard_domain::meta::compliance::approvals::{self, ApprovalRequest};
+use hansard_domain::meta::compliance::approvals::{self, ApprovalAction, ApprovalRequest};
 use hansard_domain::meta::compliance::audit;
 use hansard_domain::read::Listing;
 use hansard_proto::{convert::people, fields, rpc::Status, v1};
 use hansard_storage::ShardRows;
 
-use super::{Read, ReadContext, next_token};
+use super::{Read, ReadContext, imports, next_token};
 use crate::rpc::edge::identity::{accounts::credentials_of, people::read_internal, visibility::Visibility};
 
 impl Read for v1::ListCredentialsRequest {
@@ -24,7 +24,14 @@ impl Read for v1::ListActsRequest {
         let before = if self.page_token.is_empty() { 0 } else { fields::number("page_token", &self.page_token)? };
         let Listing { items, more } = approvals(cx, self.only_open, before, size).await?;
         let next_page_token = next_token(&items, more, |(number, _)| number.to_string());
-        let acts = items.into_iter().map(|(number, approval)| people::approval_request(number, approval)).collect();
+        let of_imports = items.iter().filter(|(_, approval)| matches!(approval.action, ApprovalAction::Import(_)));
+        let numbers = of_imports.map(|(number, _)| *number).collect();
+        let mut manifests = imports::manifests(cx, numbers).await?;
+        let convert = |(number, approval): (u64, ApprovalRequest)| v1::Act {
+            import_manifest: manifests.remove(&number),
+            ..people::approval_request(number, approval)
+        };
+        let acts = items.into_iter().map(convert).collect();
         Ok(v1::ListActsResponse { acts, next_page_token })
     }
 }

@@ -4,6 +4,7 @@
 use std::collections::HashSet;
 
 use hansard_domain::limits::{MAX_PAGE, MAX_PAGE_BYTES};
+use hansard_domain::meta::compliance::imports::ImportAction;
 use hansard_domain::meta::find_person;
 use hansard_domain::meta::identity::{AccountAction, Attribute};
 use hansard_domain::read::{self, RecordEntry};
@@ -61,7 +62,7 @@ impl Read for v1::ListNamesRequest {
 /// Returns the user and the new name, if the entry sets a user's name.
 fn name_change(rows: &ShardRows, entry: &RecordEntry) -> Result<Option<(PersonId, String)>, StoreError> {
     let kind = entry.header.kind;
-    if !matches!(kind, Kind::AccountCreated | Kind::AccountChanged | Kind::InvitationAccepted) {
+    if !matches!(kind, Kind::AccountCreated | Kind::AccountChanged | Kind::InvitationAccepted | Kind::AccountImported) {
         return Ok(None);
     }
     let (person, attributes_set) =
@@ -73,6 +74,7 @@ fn name_change(rows: &ShardRows, entry: &RecordEntry) -> Result<Option<(PersonId
             }
             Some(AccountAction::ChangeAccount { person, changes, .. }) => (person, changes),
             Some(AccountAction::AcceptInvitation { person, attributes, .. }) => (person, attributes),
+            Some(AccountAction::Import(ImportAction::AddUser { person, name, .. })) => return Ok(Some((person, name))),
             _ => return Ok(None),
         };
     Ok(attributes_set.has(Attribute::Name).then(|| (person, attributes_set.text(Attribute::Name).to_owned())))

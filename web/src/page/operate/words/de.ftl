@@ -91,6 +91,23 @@ cluster-id = Cluster-ID
 act-keep-at-least = { $who } möchte die Mindestaufbewahrungsfrist ändern
 act-erase-early = { $who } möchte Nachrichten vor Ablauf der Mindestaufbewahrungsfrist endgültig löschen
 act-believe-time = { $who } möchte bestätigen, dass die Uhren der Knoten richtig gehen
+act-import = { $who } möchte einen Verlauf aus { $source ->
+    [slack] Slack
+    [mattermost] Mattermost
+   *[other] { $source }
+  } importieren. Ein Import lässt sich nicht rückgängig machen und fügt Nachrichten im Namen anderer Benutzer hinzu.
+import-file = Datei
+import-workspace = Workspace
+import-sha256 = SHA-256
+import-mapping = SHA-256 der Zuordnung
+import-matched = Zugeordnete Benutzer
+import-unmatched = Gesperrte Konten
+import-rooms = Räume
+import-messages = Nachrichten
+import-files = Dateien
+import-first = Älteste Nachricht
+import-last = Neueste Nachricht
+imported-author = Importierter Autor
 act-rescue = { $who } möchte ein Failover des Standorts { $site } auf seine externen Replikate erzwingen. Seine Knoten können dem Cluster nie wieder beitreten, und nur dort gespeicherte Daten gehen verloren. { $gone ->
     [yes] Das Failover beginnt sofort. Genehmigen Sie es nur, wenn die Server des Standorts sicher zerstört oder abgeschaltet sind.
    *[no] Das Failover beginnt, nachdem die Lease des Standorts abgelaufen ist.

@@ -91,6 +91,23 @@ cluster-id = Cluster ID
 act-keep-at-least = { $who } wants to change the minimum retention period
 act-erase-early = { $who } wants to erase messages before their minimum retention period ends
 act-believe-time = { $who } wants to confirm that the node clocks are correct
+act-import = { $who } wants to import history from { $source ->
+    [slack] Slack
+    [mattermost] Mattermost
+   *[other] { $source }
+  }. An import cannot be undone, and adds messages in other users' names.
+import-file = File
+import-workspace = Workspace
+import-sha256 = SHA-256
+import-mapping = Mapping SHA-256
+import-matched = Matched users
+import-unmatched = Locked accounts
+import-rooms = Rooms
+import-messages = Messages
+import-files = Files
+import-first = Oldest message
+import-last = Newest message
+imported-author = Imported author
 act-rescue = { $who } wants to force a failover of the { $site } office to its off-site replicas. The office's nodes can never rejoin, and data stored only there will be lost. { $gone ->
     [yes] The failover starts immediately. Approve only if you know that the office's machines are destroyed or powered off.
    *[no] The failover starts after the office's lease has expired.
