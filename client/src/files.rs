@@ -27,6 +27,13 @@ const PATH: &str = "/v1/files";
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Attachment(pub(crate) String);
 
+impl Attachment {
+    /// Returns the value for the `files` field of a request.
+    pub fn into_reference(self) -> String {
+        self.0
+    }
+}
+
 /// Identifies a file attached to a message.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct FilePlace<'a> {

@@ -36,6 +36,7 @@ mod follows;
 mod heartbeat;
 mod hooks;
 mod id;
+mod imports;
 mod messages;
 mod nearest;
 mod operators;
