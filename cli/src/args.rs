@@ -14,6 +14,7 @@ use crate::backup::{BackupCommand, RecoverArgs, RecoverOfficeArgs};
 use crate::client::ClientCommand;
 use crate::dev::DevArgs;
 use crate::exit;
+use crate::import::ImportArgs;
 use crate::serve::{NodeArgs, RouterArgs};
 use crate::token::TokenCommand;
 use crate::tools::debug::DebugCommand;
@@ -94,6 +95,15 @@ pub(crate) enum Command {
     /// Manage cases, legal holds, retention and erasure, and verify the audit log.
     #[command(subcommand)]
     Audit(AuditCommand),
+    /// Import the history of Slack or Mattermost.
+    ///
+    /// Check the export with `import check`, and request its import with `import request`. When a second operator has
+    /// approved it, run `hansard import FILE` with the same options. If it stops, run it again: it continues, and adds
+    /// nothing twice. Imported messages are marked as imported, and notify no user.
+    ///
+    /// Exits with status 0 when the import has finished, even if its report lists items that were left out. Exits with
+    /// status 1 if the export is damaged or the run is interrupted, and with status 3 if the import is not approved.
+    Import(Box<ImportArgs>),
     /// Collect diagnostics for a support request.
     #[command(subcommand)]
     Debug(DebugCommand),

@@ -89,7 +89,15 @@ impl ConnectArgs {
 
     /// Connects to a router. Retries for up to 30 seconds, like a send, but fails sooner if no router is listening.
     pub(crate) async fn connect(&self) -> Result<Client> {
-        let mut config = self.config()?;
+        Self::open(self.config()?).await
+    }
+
+    /// Like [`Self::connect`], for a long operation whose requests are each retried for up to `deadline`.
+    pub(crate) async fn connect_with_deadline(&self, deadline: Duration) -> Result<Client> {
+        Self::open(Config { deadline, ..self.config()? }).await
+    }
+
+    async fn open(mut config: Config) -> Result<Client> {
         config.connect_deadline = Duration::from_secs(30);
         config.absent_deadline = Some(ROUTER_ABSENT_TIMEOUT);
         let awaited = format!(

@@ -8,6 +8,7 @@ mod connect;
 mod dev;
 mod exit;
 mod export;
+mod import;
 mod local_node;
 mod lookup;
 mod os;
@@ -62,6 +63,7 @@ fn run(command: Command) -> Result<Exit> {
         Command::Key(command) => tools::key::run(command),
         Command::Client(command) => runtime(client::run(command)),
         Command::Audit(command) => runtime(audit::run(command)),
+        Command::Import(args) => runtime(import::run(*args)),
         Command::Debug(command) => runtime(tools::debug::run(command)),
         Command::Load(command) => tools::load::run(command),
         Command::Proto(command) => tools::proto::run(command),

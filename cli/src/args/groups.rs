@@ -13,7 +13,7 @@ pub(super) const GROUPS: [(&str, &str); 6] = [
         "history tail search unread read mark-unread inbox mentions thread threads pins reactions file save saved",
     ),
     ("For users (rooms and colleagues)", "room dm directory contact group avatar emoji"),
-    ("For administrators and compliance staff", "people token operator policy audit"),
+    ("For administrators and compliance staff", "people token operator policy audit import"),
     ("For cluster operators", "node router worker cluster backup recover recover-office key debug"),
     ("For developers", "hook dev load proto completions"),
 ];

@@ -1,0 +1,153 @@
+//! Decides which kind of room a conversation becomes, and who its members are.
+
+use std::collections::{BTreeMap, HashMap};
+
+use hansard_client::v1::{ImportRoomRequest, ImportedMember, Role, Visibility};
+use hansard_domain::limits::MAX_GROUP_DM_MEMBERS;
+use hansard_import::ConversationKind;
+
+use super::survey::{self, Activity};
+
+/// The account that stands for one of the export's users.
+pub(super) struct Account {
+    pub(super) person: String,
+    /// The role in a channel of which the user is a member. It is unspecified for a user who gets no access.
+    pub(super) role: Role,
+    /// Whether the account can sign in, and so manage a room.
+    pub(super) is_active: bool,
+}
+
+/// The accounts by the users' ids in the export.
+pub(super) type Accounts = HashMap<String, Account>;
+
+/// Returns the request for a conversation's room. It lists all members, in the order in which the cluster admits them.
+pub(super) fn request(room: &Activity, accounts: &Accounts, now_us: i64) -> ImportRoomRequest {
+    let conversation = &room.conversation;
+    let mut members: BTreeMap<&str, ImportedMember> = BTreeMap::new();
+    for account in conversation.members.iter().filter_map(|id| accounts.get(id)) {
+        let member = ImportedMember { person: account.person.clone(), role: account.role.into(), silent: true };
+        // Several users may be mapped to one account.
+        if members.get(account.person.as_str()).is_none_or(|earlier| earlier.role() != Role::Member) {
+            members.insert(&account.person, member);
+        }
+    }
+    let (visibility, group_dm) = match conversation.kind {
+        ConversationKind::Public => (Visibility::Public, false),
+        ConversationKind::Direct if members.len() == 2 => (Visibility::Direct, false),
+        ConversationKind::Direct => (Visibility::Private, (3..=MAX_GROUP_DM_MEMBERS).contains(&(members.len() as u64))),
+        ConversationKind::Private => (Visibility::Private, false),
+    };
+    let is_dm = group_dm || visibility == Visibility::Direct;
+    if is_dm {
+        members.values_mut().for_each(|member| member.set_role(Role::Member));
+    } else {
+        for owner in owners(room, accounts, &members) {
+            members.entry(owner).and_modify(|member| member.set_role(Role::Owner));
+        }
+    }
+    for account in room.authors.iter().filter_map(|id| accounts.get(id)) {
+        if let Some(member) = members.get_mut(account.person.as_str()) {
+            member.silent = false;
+        } else if visibility != Visibility::Direct {
+            members.insert(&account.person, ImportedMember { person: account.person.clone(), ..Default::default() });
+        }
+    }
+    let mut members: Vec<ImportedMember> = members.into_values().collect();
+    members.retain(|member| !member.silent || member.role() != Role::Unspecified);
+    // Under an information barrier, earlier entries win.
+    members.sort_by_key(|member| (member.role() != Role::Unspecified, member.silent, member.role() != Role::Owner));
+    let label = |text: &str| if is_dm { String::new() } else { text.trim().to_owned() };
+    ImportRoomRequest {
+        conversation: conversation.id.clone(),
+        visibility: visibility.into(),
+        group_dm,
+        name: label(&conversation.name),
+        topic: label(&conversation.topic),
+        members,
+        created: conversation.created_us.filter(|created_us| (1..=now_us).contains(created_us)).map(survey::timestamp),
+        ..ImportRoomRequest::default()
+    }
+}
+
+/// Returns the owners who are still members and can sign in. If there are none, another member takes their place, so
+/// that the room can be managed.
+fn owners<'a>(room: &Activity, accounts: &'a Accounts, members: &BTreeMap<&str, ImportedMember>) -> Vec<&'a str> {
+    let eligible = |id: &String| {
+        let account = accounts.get(id)?;
+        let is_member = members.get(account.person.as_str())?.role() == Role::Member;
+        (is_member && account.is_active).then_some(account.person.as_str())
+    };
+    let owners: Vec<&str> = room.conversation.owners.iter().filter_map(eligible).collect();
+    if owners.is_empty() { room.conversation.members.iter().filter_map(eligible).take(1).collect() } else { owners }
+}
+
+/// Returns the user under whose name a room is archived, because exports do not say who did it.
+pub(super) fn archiver(request: &ImportRoomRequest) -> Option<&str> {
+    let member = request.members.iter().min_by_key(|member| (member.silent, member.role() != Role::Owner));
+    member.map(|member| member.person.as_str())
+}
+
+#[cfg(test)]
+mod tests {
+    use hansard_import::Conversation;
+
+    use super::*;
+
+    /// Each letter is a user. `g` is a guest, and `x` has a locked account.
+    fn plan(kind: ConversationKind, members: &str, owners: &str, authors: &str) -> ImportRoomRequest {
+        let ids = |letters: &str| letters.chars().map(String::from).collect::<Vec<_>>();
+        let accounts = ids("abcdefghx").into_iter().map(|id| {
+            let role = match id.as_str() {
+                "g" => Role::Guest,
+                "x" => Role::Unspecified,
+                _ => Role::Member,
+            };
+            (id.clone(), Account { is_active: id != "x", person: id, role })
+        });
+        let conversation = Conversation {
+            id: "C1".into(),
+            kind,
+            name: "name".into(),
+            topic: String::new(),
+            members: ids(members),
+            owners: ids(owners),
+            created_us: None,
+            is_archived: false,
+        };
+        let room = Activity { index: 0, conversation, authors: ids(authors).into_iter().collect(), last_us: None };
+        request(&room, &accounts.collect(), 1)
+    }
+
+    fn roles(request: &ImportRoomRequest) -> Vec<(&str, Role)> {
+        request.members.iter().map(|member| (member.person.as_str(), member.role())).collect()
+    }
+
+    #[test]
+    fn former_authors_come_first_and_get_no_role() {
+        let room = plan(ConversationKind::Private, "abgx", "bc", "abcx");
+        let none = Role::Unspecified;
+        assert_eq!(
+            roles(&room),
+            [("c", none), ("x", none), ("b", Role::Owner), ("a", Role::Member), ("g", Role::Guest)]
+        );
+        assert_eq!(archiver(&room), Some("b"));
+    }
+
+    #[test]
+    fn member_replaces_an_owner_who_has_no_account() {
+        let room = plan(ConversationKind::Public, "xgba", "x", "");
+        assert_eq!(roles(&room), [("b", Role::Owner), ("a", Role::Member), ("g", Role::Guest)]);
+    }
+
+    #[test]
+    fn number_of_members_decides_the_kind_of_a_direct_message() {
+        let kind = |members: &str| {
+            let room = plan(ConversationKind::Direct, members, "", "ah");
+            (room.visibility(), room.group_dm, room.name.is_empty())
+        };
+        assert_eq!(kind("ax"), (Visibility::Direct, false, true));
+        assert_eq!((kind("abx"), kind("abcdefg")), ((Visibility::Private, true, true), kind("abx")));
+        assert_eq!((kind("a"), kind("abcdefgh")), ((Visibility::Private, false, false), kind("a")));
+        assert_eq!(roles(&plan(ConversationKind::Direct, "ax", "", "ah")), [("a", Role::Member), ("x", Role::Member)]);
+    }
+}
