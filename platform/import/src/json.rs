@@ -19,16 +19,26 @@ pub(crate) enum Layout {
     Lines,
 }
 
-/// Calls `each` with every object in a file. An error names the line on which the object starts.
+/// Calls `each` with every object in a file.
 pub(crate) fn read<T: DeserializeOwned>(
     container: &Container,
     entry: &Entry,
     layout: Layout,
     each: &mut dyn FnMut(T) -> Result<(), Problem>,
 ) -> Result<(), Error> {
+    split(container, entry, layout, &mut |record| each(parse(record)?))
+}
+
+/// Calls `each` with the source of every object in a file. An error names the line on which the object starts.
+pub(crate) fn split(
+    container: &Container,
+    entry: &Entry,
+    layout: Layout,
+    each: &mut dyn FnMut(&[u8]) -> Result<(), Problem>,
+) -> Result<(), Error> {
     container.read(entry, &mut |reader| {
         let mut splitter = Splitter::new(layout);
-        let result = splitter.run(container, reader, &mut |record| each(parse(record)?));
+        let result = splitter.run(container, reader, each);
         result.map_err(|problem| container.error_in(entry, problem).on_line(splitter.start_line))
     })
 }
@@ -129,6 +139,9 @@ impl Splitter {
     /// Returns how many of the bytes belong to the current record.
     fn scan(&mut self, bytes: &[u8]) -> Result<usize, Problem> {
         for (at, &byte) in bytes.iter().enumerate() {
+            if self.is_in_string && !self.is_escaped && !matches!(byte, b'"' | b'\\' | b'\n') {
+                continue;
+            }
             match byte {
                 b'\n' if self.layout == Layout::Lines => return Err(Problem::record("the line ends inside its JSON")),
                 b'\n' => self.line += 1,
@@ -158,7 +171,7 @@ impl Splitter {
     }
 }
 
-fn parse<T: DeserializeOwned>(record: &[u8]) -> Result<T, Problem> {
+pub(crate) fn parse<T: DeserializeOwned>(record: &[u8]) -> Result<T, Problem> {
     let record = str::from_utf8(record).map_err(|_| Problem::NotUtf8)?;
     serde_json::from_str(record)
         .or_else(|_| serde_json::from_str(&without_lone_surrogates(record)))

@@ -301,7 +301,7 @@ pub(crate) fn safe_url(url: &str) -> Option<String> {
     }
     let mut output = String::with_capacity(url.len());
     for c in clean(url).chars() {
-        if c.is_whitespace() || "()<>\"`|\\".contains(c) {
+        if c.is_whitespace() || matches!(c, '(' | ')' | '<' | '>' | '"' | '`' | '|' | '\\') {
             output.extend(c.encode_utf8(&mut [0; 4]).bytes().map(percent_encoding::percent_encode_byte));
         } else {
             output.push(c);

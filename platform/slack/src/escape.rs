@@ -33,6 +33,12 @@ pub(crate) fn run_length(text: &str) -> usize {
     text.bytes().take_while(|byte| Some(byte) == text.as_bytes().first()).count()
 }
 
+/// Returns the length of the first character, or of the run that starts with it and can contain no markup or URL.
+pub(crate) fn ordinary_length(text: &str) -> usize {
+    let run = text.bytes().take_while(|&byte| byte == b' ' || (byte.is_ascii_alphanumeric() && byte != b'h')).count();
+    text.ceil_char_boundary(run.max(1))
+}
+
 /// Appends literal text to a line.
 pub(crate) fn push(line: &mut String, text: &str) {
     let mut rest = text;
@@ -42,7 +48,7 @@ pub(crate) fn push(line: &mut String, text: &str) {
             // The client links a URL as a whole, and a backslash would become part of it.
             'h' if starts_word && scheme_length(rest).is_some() => url_length(rest),
             _ if c == '\\' || MARKS.contains(c) => run_length(rest),
-            _ => c.len_utf8(),
+            _ => ordinary_length(rest),
         };
         let (token, after) = rest.split_at(length);
         let can_open = match c {
@@ -122,6 +128,9 @@ pub(crate) fn block_start(line: &str) -> String {
 
 /// Keeps a tentative backslash only if a later mark in the same paragraph could close the mark that it precedes.
 pub(crate) fn settle(text: &str) -> String {
+    if !text.contains(TENTATIVE) {
+        return text.to_owned();
+    }
     let chars: Vec<char> = text.chars().collect();
     let mut reversed = Vec::with_capacity(chars.len());
     // The kinds of marks that could close, as bits. `next_is_closed` is for the run that was seen last.

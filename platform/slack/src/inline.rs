@@ -5,7 +5,7 @@
 
 use crate::document::{Document, Role, Span, Style, safe_url, scheme_length};
 use crate::emoji;
-use crate::escape::{JOINERS, MARKS, is_word, run_length};
+use crate::escape::{JOINERS, MARKS, is_word, ordinary_length, run_length};
 use crate::mrkdwn::Syntax;
 
 /// The only entities that Slack decodes.
@@ -15,6 +15,9 @@ const EVERYONE: [&str; 4] = ["here", "channel", "everyone", "all"];
 const MAX_ID_BYTES: usize = 64;
 
 pub(crate) fn decode_entities(text: &str) -> String {
+    if !text.contains('&') {
+        return text.to_owned();
+    }
     ENTITIES.iter().fold(text.to_owned(), |text, (entity, character)| text.replace(entity, character))
 }
 
@@ -60,7 +63,7 @@ impl<'p, 'd> Parser<'p, 'd> {
                 '*' | '_' | '~' if has_marks => Some(self.mark(rest, before, starts_word)),
                 _ => None,
             };
-            let length = length.unwrap_or_else(|| self.literal(&rest[..c.len_utf8()]));
+            let length = length.unwrap_or_else(|| self.literal(&rest[..ordinary_length(rest)]));
             rest = &rest[length..];
         }
         self.finish()

@@ -3,8 +3,9 @@
 use serde::Deserialize;
 use serde_json::Value;
 
+use crate::error::Problem;
 use crate::limits::MAX_NAME_BYTES;
-use crate::{post, text};
+use crate::{json, post, text};
 
 #[derive(Deserialize)]
 pub(super) struct UserRecord {
@@ -83,7 +84,11 @@ pub(super) struct MessageRecord {
     pub(super) bot_profile: Option<Box<Profile>>,
     pub(super) username: Option<String>,
     pub(super) text: Option<String>,
-    pub(super) blocks: Option<Vec<Value>>,
+    #[serde(rename = "blocks")]
+    pub(super) block_kinds: Option<Vec<BlockKind>>,
+    /// Empty if `text` says the same.
+    #[serde(skip)]
+    pub(super) blocks: Vec<Value>,
     pub(super) attachments: Option<Vec<Value>>,
     pub(super) files: Option<Vec<Option<Box<FileRecord>>>>,
     /// The only file, in old exports.
@@ -101,6 +106,39 @@ pub(super) struct MessageRecord {
     /// In a logged change, the `ts` of the message.
     pub(super) original_ts: Option<String>,
     pub(super) deleted_ts: Option<String>,
+}
+
+impl MessageRecord {
+    /// Parses a record. Nearly all have blocks, which are costly to parse, so they are read only if they are needed.
+    pub(super) fn parse(source: &[u8]) -> Result<Self, Problem> {
+        let mut record: Self = json::parse(source)?;
+        if record.needs_blocks() {
+            record.blocks = json::parse::<Blocks>(source)?.blocks.unwrap_or_default();
+        }
+        if let Some(message) = record.message.as_mut().filter(|message| message.needs_blocks()) {
+            message.blocks = json::parse::<Blocks>(source)?.message.and_then(|inner| inner.blocks).unwrap_or_default();
+        }
+        Ok(record)
+    }
+
+    /// What a user types is in both `text` and a `rich_text` block, but only `text` has the names of user groups.
+    fn needs_blocks(&self) -> bool {
+        let has_text = self.text.as_ref().is_some_and(|text| !text.trim().is_empty());
+        self.block_kinds.iter().flatten().any(|block| !has_text || block.kind.as_deref() != Some("rich_text"))
+    }
+}
+
+#[derive(Deserialize)]
+pub(super) struct BlockKind {
+    #[serde(rename = "type")]
+    kind: Option<String>,
+}
+
+/// The blocks of a [`MessageRecord`].
+#[derive(Deserialize)]
+struct Blocks {
+    blocks: Option<Vec<Value>>,
+    message: Option<Box<Self>>,
 }
 
 #[derive(Deserialize)]

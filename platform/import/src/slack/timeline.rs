@@ -85,7 +85,7 @@ impl Timeline {
     ) -> Result<Self, Error> {
         let mut loader = Loader { timeline: Self::default(), channel, bot_users, users, omitted };
         for day in channel.directories.iter().flat_map(|directory| days(container, directory)) {
-            json::read(container, day, Layout::Array, &mut |record| loader.add(record))?;
+            json::split(container, day, Layout::Array, &mut |record| loader.add(MessageRecord::parse(record)?))?;
         }
         loader.timeline.keys.sort_unstable();
         Ok(loader.timeline)
@@ -215,11 +215,6 @@ impl Loader<'_> {
         if subtype == "me_message" && !text.trim().is_empty() && !text.contains(['_', '\n']) {
             text = format!("_{}_", text.trim());
         }
-        // What a user types is in both `text` and a `rich_text` block, but only `text` has the names of user groups.
-        let mut blocks = record.blocks.unwrap_or_default();
-        if !text.trim().is_empty() && blocks.iter().all(|block| block["type"] == "rich_text") {
-            blocks.clear();
-        }
         let (previews, attachments): (Vec<Value>, _) = record.attachments.into_iter().flatten().partition(is_preview);
         self.omitted.record(omission::LINK_PREVIEWS, previews.len() as u64, None);
         let mut reactions = Vec::new();
@@ -245,7 +240,7 @@ impl Loader<'_> {
             also_in_room: matches!(subtype, "thread_broadcast" | "reply_broadcast"),
             is_pinned: record.pinned_to.is_some_and(|channels| channels.contains(&self.channel.id)),
             sender,
-            blocks,
+            blocks: record.blocks,
             attachments,
             files: files.map(|file| posted_file(*file)).collect::<Result<_, _>>()?,
             reactions,

@@ -169,6 +169,13 @@ fn logged_changes_give_the_last_text() {
 }
 
 #[test]
+fn logged_change_can_replace_a_bots_blocks() {
+    let blocks = |text| json!({ "blocks": [{ "type": "section", "text": text }] });
+    let change = json!({ "subtype": "message_changed", "ts": ts(2), "message": message(1, "b", blocks("Passed")) });
+    assert_eq!(Fixture::slack(json!([message(1, "a", blocks("Running")), change])).read().texts(), ["Passed"]);
+}
+
+#[test]
 fn deleted_message_does_not_reappear() {
     let changes = json!([
         { "subtype": "message_changed", "ts": ts(20), "original_ts": ts(1), "text": "edited" },
