@@ -12,6 +12,7 @@ pub mod audit_fields;
 pub mod convert;
 pub mod fields;
 pub mod hot;
+pub mod import_fields;
 pub mod json;
 pub mod lists;
 pub mod methods;

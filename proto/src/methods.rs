@@ -214,6 +214,14 @@ macro_rules! with_methods {
             ListBusiestRequest: Operate, List, Shards;
             SetAccountEndRequest: Operate, Small, Router;
             InviteGuestRequest: Operate, Small, Router;
+
+            // ImportService
+            RequestImportRequest: Operate, Small, Router;
+            ListImportsRequest: Any, LongList, Meta;
+            ImportUsersRequest: Operate, Small, Router;
+            ImportRoomRequest: Operate, Small, Router;
+            ImportItemsRequest: Operate, Small, Router;
+            EndImportRequest: Operate, Small, Router;
         }
     };
 }

@@ -69,6 +69,8 @@ pub fn response_kib(call: &Call) -> u32 {
             let all = u32::try_from(request.people.len() * MAX_NOTES_BYTES / 1_024 + 1).unwrap_or(u32::MAX);
             all.min(MAX_RESPONSE_KIB)
         }
+        // These responses list a reason for each member, item or file at most, and a request fits in a frame.
+        Call::ImportRoom(_) | Call::ImportItems(_) => 32,
         Call::ScanRooms(_)
         | Call::ScanMembers(_)
         | Call::ReadUnread(_)
@@ -87,6 +89,7 @@ pub fn response_kib(call: &Call) -> u32 {
         | Call::FindOutcome(_)
         | Call::ResolveHook(_)
         | Call::CheckHook(_)
+        | Call::ClaimConversation(_)
         | Call::EnterBranch(_)
         | Call::Ping(_)
         | Call::ReportRefusals(_)

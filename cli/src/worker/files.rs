@@ -8,8 +8,8 @@ use anyhow::{Context, Result, bail};
 use clap::Args;
 use hansard_domain::file::NO_SCANNER;
 use hansard_domain::read::RecordEntry;
-use hansard_domain::{Content, FileState, Kind, ShardId, Verdict, content};
-use hansard_files::{FilesError, Stores};
+use hansard_domain::{Content, File, FileState, Kind, ShardId, Verdict, content};
+use hansard_files::{Files, FilesError, Stores, Ticket};
 use hansard_record::{Record, RecordError, ShardInfo, Until, Worker};
 use hansard_runtime::{Clock, SystemClock};
 
@@ -85,13 +85,24 @@ impl FileKeeper {
         }
         let ids = files.iter().map(|file| *file.id.as_bytes());
         let was_held = content().is_released() || header.request.scheduled_seq().is_some();
-        store()?.keep(room.as_bytes(), seq, header.actor.as_bytes(), was_held, ids).await.map_err(failed)?;
+        let importer = if header.is_imported() { uploader_of(store()?, &files[0]).await? } else { None };
+        let uploader = importer.unwrap_or(*header.actor.as_bytes());
+        store()?.keep(room.as_bytes(), seq, &uploader, was_held, ids).await.map_err(failed)?;
         for file in (1..=files.len()).filter(|_| self.unscanned) {
             let (state, scanner) = (FileState::Clean, NO_SCANNER.to_owned());
             let verdict = Verdict { file, state, signatures_s: 0, scanner, found: String::new() };
             record.judge_file(&self.name, shard, (room, seq), &verdict).await?;
         }
         Ok(())
+    }
+}
+
+/// Returns who uploaded a file, unless it is gone. An imported file comes from an operator, not from its author.
+async fn uploader_of(files: &Files, file: &File) -> Result<Option<[u8; 16]>, RecordError> {
+    match files.info(&Ticket { id: *file.id.as_bytes(), key: file.key.0 }).await {
+        Ok(info) => Ok(Some(info.metadata.uploader)),
+        Err(error @ FilesError::Store(_)) => Err(failed(error)),
+        Err(_) => Ok(None),
     }
 }
 

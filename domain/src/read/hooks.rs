@@ -145,16 +145,17 @@ pub fn pending<R: Rows>(rows: &R, hook: &Hook, after: u64) -> Result<Pending, R:
 }
 
 /// Returns the author of an entry's message if the webhook subscribes to the entry. No webhook receives what programs
-/// write, so that two of them cannot answer each other for ever.
+/// write, so that two of them cannot answer each other for ever. Nor does one receive imported history.
 fn subscribed_author<R: Rows>(rows: &R, hook: &Hook, entry: &Entry) -> Result<Option<PersonId>, R::Error> {
     let is_change = hook.kind == HookKind::Outgoing && matches!(entry.kind, Kind::Edit | Kind::Redaction);
     let is_deleted = entry.content.is_empty() && entry.kind != Kind::Redaction;
-    if !(entry.kind.is_message() || is_change) || is_deleted || entry.actor == hook.id {
+    if !(entry.kind.is_message() || is_change) || is_deleted || entry.actor == hook.id || entry.is_imported() {
         return Ok(None);
     }
     if is_change {
         let Some(target) = entry.target.filter(|target| *target > hook.added_seq) else { return Ok(None) };
-        let is_subscribed = |row: &EventRow| row.actor != hook.id && labels::content(row).automatic.is_none();
+        let is_subscribed =
+            |row: &EventRow| row.actor != hook.id && !row.is_imported() && labels::content(row).automatic.is_none();
         return Ok(super::event(rows, hook.room, target)?.filter(is_subscribed).map(|row| row.actor));
     }
     let is_match = hook.kind == HookKind::Outgoing

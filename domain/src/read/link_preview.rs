@@ -105,7 +105,7 @@ pub fn new_links<R: Rows>(
             break;
         }
         next += 1;
-        if entry.header.time_us >= since_us && entry.is_visible() {
+        if entry.header.time_us >= since_us && entry.is_visible() && !entry.header.is_imported() {
             found.extend(links_of(rows, &entry)?);
         }
     }

@@ -65,7 +65,7 @@ pub fn notified<R: Rows>(
 ) -> Result<BTreeSet<PersonId>, R::Error> {
     let mut rooms = BTreeMap::new();
     let mut people = BTreeSet::new();
-    for header in entries.iter().map(|entry| &entry.header) {
+    for header in entries.iter().map(|entry| &entry.header).filter(|header| !header.is_imported()) {
         let (Some(room), Some(seq)) = (header.room, header.seq) else { continue };
         if let (Kind::Redaction, Some(target)) = (header.kind, header.target) {
             people
@@ -171,7 +171,8 @@ fn newest<R: Rows>(
         return Ok(None);
     }
     let unread_from = first.max(member.since).max(mark::of(rows, person, id)?.saturating_add(1));
-    let is_notifiable = |row: &EventRow| row.kind.is_message() && row.actor != person && !row.state.is_hidden();
+    let is_notifiable =
+        |row: &EventRow| row.kind.is_message() && row.actor != person && !row.state.is_hidden() && !row.is_imported();
     // Replies are marked as read per thread, so the room's read mark does not apply to them.
     let mut seqs: BTreeSet<u64> =
         mentions::replies_in_room(rows, person, id, member, true)?.iter().map(|reply| reply.seq).collect();
@@ -196,4 +197,50 @@ fn newest<R: Rows>(
         }
     }
     Ok(None)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::level::IMPORTS;
+    use crate::limits::{MAX_PAGE, MAX_PAGE_BYTES};
+    use crate::model::import::Claim;
+    use crate::model::room::Role;
+    use crate::proposal::command::{Action, Command};
+    use crate::proposal::outcome::Outcome;
+    use crate::read::{link_preview, record, unread_summary};
+    use crate::rules::rule_id::RuleId;
+    use crate::testkit::{ANN, BOB, ROOM, SHARD, World, command};
+
+    /// Counts the pushes, notifications, rooms in Bob's digest, and messages that are due for a link preview.
+    fn effects(world: &World) -> [usize; 4] {
+        let Ok(entries) = record(&world.rows, SHARD, 0, MAX_PAGE, MAX_PAGE_BYTES);
+        let Ok(pushed) = notified(&world.rows, &entries, |_| Ok(Some(0)));
+        let Ok(listed) = notifications(&world.rows, BOB, None, 10);
+        let Ok(digest) = unread_summary(&world.rows, BOB);
+        let Ok((links, _)) = link_preview::new_links(&world.rows, SHARD, 0, 0, 10);
+        [pushed.len(), listed.items.len(), digest.rooms.len(), links.len()]
+    }
+
+    #[test]
+    fn imported_message_causes_no_push_digest_or_link_preview() {
+        let (mut world, text) = (World::empty(), Content::text("see https://example.com/"));
+        let claim = Claim { source: "slack".into(), import: 1, ..Claim::default() };
+        let create =
+            Action::ImportRoom { room: ROOM, visibility: Visibility::Group, peer: None, role: Some(Role::Member) };
+        for (number, actor, action, content) in [
+            (101, BOB, create, Content::default()),
+            (102, ANN, Action::BeginImport { room: ROOM }, Content::default()),
+            (103, ANN, Action::ImportMember { room: ROOM, role: Some(Role::Member) }, Content::default()),
+            (104, ANN, Action::ImportMessage { room: ROOM, parent: None }, text.clone()),
+        ] {
+            let import = command(number, actor, action, &action.imported_content(content, &claim, Some(1)));
+            let rule = RuleId::of_import(&action).number();
+            let outcome = world.apply(vec![Command { level: IMPORTS, rule, ..import }])[0];
+            assert!(matches!(outcome, Outcome::Committed { repeated: false, .. }), "{action:?}: {outcome:?}");
+        }
+        assert_eq!(effects(&world), [0; 4]);
+        assert_eq!(world.run_at(IMPORTS, ANN, Action::SendMessage { room: ROOM }, &text), Ok(5));
+        assert_eq!(effects(&world), [1; 4]);
+    }
 }

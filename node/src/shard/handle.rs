@@ -9,6 +9,7 @@ use std::time::Duration;
 use hansard_domain::{Action, Content, Facts, LoadedFacts, Outcome, PersonId, Refusal, RequestId, RuleId, read};
 use hansard_failpoint::{self as failpoint, Point};
 use hansard_storage::Store;
+use tokio::sync::Semaphore;
 
 use super::error::{ProposeError, unreadable};
 use super::hook_marks::HookMarks;
@@ -47,6 +48,8 @@ pub struct ShardHandle {
     /// an id that evades sampling.
     pub(super) sampling_key: Arc<OnceLock<[u8; 16]>>,
     pub(crate) hook_marks: Arc<HookMarks>,
+    /// Admits one call of an import at a time.
+    pub(super) import_turns: Arc<Semaphore>,
 }
 
 impl Deref for ShardHandle {
@@ -83,6 +86,7 @@ impl ShardHandle {
             room_policy,
             sampling_key,
             hook_marks: Arc::default(),
+            import_turns: Arc::new(Semaphore::new(1)),
         }
     }
 
@@ -150,7 +154,7 @@ impl ShardHandle {
         RequestId::from_bytes(self.seams.entropy.id())
     }
 
-    fn timeout(&self) -> Duration {
+    pub(super) fn timeout(&self) -> Duration {
         self.replica.inner.tuning.propose_timeout
     }
 

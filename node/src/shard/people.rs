@@ -91,10 +91,13 @@ impl People {
             || identity::group(&meta, group)?.is_some())
     }
 
+    pub(super) fn account(&self, user: PersonId) -> Result<Option<PersonView>, StoreError> {
+        self.meta()?.map_or(Ok(None), |meta| person(&meta, user))
+    }
+
     /// Whether a user is deactivated or locked out.
     pub(crate) fn is_deactivated(&self, user: PersonId) -> Result<bool, StoreError> {
-        let Some(meta) = self.meta()? else { return Ok(false) };
-        Ok(person(&meta, user)?.is_some_and(|view| view.account.attributes.has(Attribute::Inactive)))
+        Ok(self.account(user)?.is_some_and(|view| view.account.attributes.has(Attribute::Inactive)))
     }
 
     /// Among the users who have not confirmed reading a message, drops bots and users who were deactivated before the

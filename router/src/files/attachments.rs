@@ -34,10 +34,26 @@ pub(crate) async fn attach(
     if refs.is_empty() {
         return Ok(proposal);
     }
+    let found = claim_uploads(edge, who, proposal.room, proposal.request, refs).await?;
+    let mut content = Content::decode(&proposal.content).unwrap_or_default();
+    if !has_text {
+        content.text = Some(found.iter().map(|file| file.name.as_str()).collect::<Vec<_>>().join("\n"));
+    }
+    content.files = Some(files_text(&found));
+    Ok(Proposal { content: content.encode(), ..proposal })
+}
+
+/// Claims all of a message's uploads, or none of them.
+pub(crate) async fn claim_uploads(
+    edge: &Edge,
+    who: &Principal,
+    room: RoomId,
+    request: RequestId,
+    refs: &[String],
+) -> Result<Vec<File>, Fault> {
     if refs.len() > MAX_FILES {
         return Err(too_long(reason::TOO_MANY_ITEMS, "files", refs.len(), MAX_FILES, "items"));
     }
-    let (room, request) = (proposal.room, proposal.request);
     let confined = confinement(edge.directory(), room)?;
     edge.store()?.files(&confined)?;
     let message = [room.as_bytes(), request.as_bytes()];
@@ -57,12 +73,7 @@ pub(crate) async fn attach(
             }
         }
     }
-    let mut content = Content::decode(&proposal.content).unwrap_or_default();
-    if !has_text {
-        content.text = Some(found.iter().map(|file| file.name.as_str()).collect::<Vec<_>>().join("\n"));
-    }
-    content.files = Some(files_text(&found));
-    Ok(Proposal { content: content.encode(), ..proposal })
+    Ok(found)
 }
 
 /// Releases a message's files if `fault` is a final refusal, so that they can be attached to another message.

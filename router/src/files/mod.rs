@@ -38,7 +38,7 @@ use http::{HeaderName, HeaderValue, Request, StatusCode};
 use tokio::time::timeout;
 use tonic::Code;
 
-pub(crate) use self::attachments::{attach, release_if_refused, text_or_placeholder};
+pub(crate) use self::attachments::{attach, claim_uploads, release_if_refused, text_or_placeholder};
 pub(crate) use self::downloads::copy_in_scope;
 use crate::edge::Edge;
 use crate::file_store::Store;

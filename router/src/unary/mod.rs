@@ -18,6 +18,8 @@ mod erasure;
 mod failover;
 mod group_dms;
 mod hooks;
+mod import_history;
+mod import_requests;
 mod legacy;
 mod lists;
 mod messages;

@@ -135,7 +135,7 @@ impl Serve for v1::SetRoomNotifyRequest {
 }
 
 /// Picks the slot for a new room, based on a random id. Returns `None` if the id's own slot will do.
-fn wanted_slot(cx: &Cx<'_>, home: &str, random: RoomId) -> Result<Option<u16>, Fault> {
+pub(super) fn wanted_slot(cx: &Cx<'_>, home: &str, random: RoomId) -> Result<Option<u16>, Fault> {
     let births = cx.edge.directory().home_slots();
     if !matches!(home, "" | SiteName::COMPANY) && !births.has_office(home) {
         return Err(Fault::Router(status::from_refusal(Refusal::OfficeUnknown)));
@@ -144,7 +144,7 @@ fn wanted_slot(cx: &Cx<'_>, home: &str, random: RoomId) -> Result<Option<u16>, F
 }
 
 /// Returns the site that a new room belongs to: the requested one, or else this router's.
-fn site_of<'a>(cx: &'a Cx<'_>, home: &'a str) -> &'a str {
+pub(super) fn site_of<'a>(cx: &'a Cx<'_>, home: &'a str) -> &'a str {
     if home.is_empty() { cx.edge.upstream.site() } else { home }
 }
 

@@ -95,12 +95,31 @@ impl Worker for ActivityTracker {
     }
 }
 
-/// Returns whether the entry was created without its actor being active: an out-of-office reply, or the delivery or
-/// failure of a scheduled message.
+/// Returns whether the entry was created without its actor being active: an out-of-office reply, imported history, or
+/// the delivery or failure of a scheduled message.
 fn is_automatic(entry: &RecordEntry) -> bool {
-    if entry.header.request.scheduled_seq().is_some() || entry.header.kind == Kind::ScheduleFailed {
+    let header = &entry.header;
+    if header.request.scheduled_seq().is_some() || header.kind == Kind::ScheduleFailed || header.is_imported() {
         return true;
     }
-    let content = entry.content().filter(|_| entry.header.kind.is_message());
+    let content = entry.content().filter(|_| header.kind.is_message());
     content.and_then(|content| Content::decode(&content).ok()).is_some_and(|content| content.automatic.is_some())
+}
+
+#[cfg(test)]
+mod tests {
+    use hansard_domain::{Body, ContentState, Envelope, Header, RequestId, RuleId, Salt};
+
+    use super::*;
+
+    #[test]
+    fn imported_message_is_no_activity_of_its_author() {
+        let (author, request) = (PersonId::from_bytes([1; 16]), RequestId::from_bytes([2; 16]));
+        let header = Header::new(ShardId::from_bytes([3; 16]), 0, 0, Kind::Message, author, request);
+        let body = Body::Kept { salt: Salt([0; 32]), content: Envelope::clear(Content::text("hello").encode()) };
+        let mut entry = RecordEntry { header, state: ContentState::Shown, changed_by: 0, body };
+        assert!(!is_automatic(&entry));
+        entry.header.rule = RuleId::OperatorsImport.number();
+        assert!(is_automatic(&entry));
+    }
 }

@@ -17,7 +17,7 @@ use super::{
     identity::{accounts, deferrals, ownerless_bots, people},
     legacy,
     reads::{self, ReadContext, batch::Confirmed},
-    rooms::{branches, claims, history, hooks, lookups},
+    rooms::{branches, claims, history, hooks, imports, lookups},
 };
 use crate::{
     meta, office,
@@ -171,6 +171,15 @@ async fn in_shard(node: &Arc<Node>, shard: &ShardHandle, principal: Principal, c
         Call::ReuseRoom(params) => claims::reuse_room(node, shard, principal, params).await,
         Call::FindOutcome(params) => claims::find_outcome(shard, principal, params).await,
         Call::CheckHook(params) => Box::pin(hooks::check(node, shard, principal, params)).await.map(Outcome::Done),
+        Call::ClaimConversation(params) => {
+            Box::pin(imports::claim(node, shard, principal, params)).await.map(Outcome::ClaimedConversation)
+        }
+        Call::ImportRoom(params) => {
+            Box::pin(imports::room(node, shard, principal, params)).await.map(Outcome::Response)
+        }
+        Call::ImportItems(params) => {
+            Box::pin(imports::items(node, shard, principal, params)).await.map(Outcome::Response)
+        }
         Call::ReportRefusals(report) => report_refusals(node, shard, principal, report).await,
         Call::ReadHistory(params) => history::read(node, shard, principal, params).await.map(Outcome::History),
         Call::ReadFile(params) => history::read_file(shard, principal, params).await.map(Outcome::File),

@@ -4,6 +4,7 @@
 mod branches;
 mod containment;
 mod hooks;
+pub(super) mod imports;
 mod internal;
 mod message_effects;
 mod prepare;

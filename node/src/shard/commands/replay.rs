@@ -29,6 +29,7 @@ impl ShardHandle {
                 })
                 .await
             }
+            _ if action.is_import() => Box::pin(self.replay_imported(wanted, content)).await,
             _ => Box::pin(self.submit_admitted(wanted, Content::clone(content))).await,
         };
         match outcome {

@@ -10,7 +10,7 @@ use std::time::Duration;
 
 use futures_util::{StreamExt, stream};
 use hansard_domain::limits::MAX_PAGE;
-use hansard_domain::{Action, Content, Outcome, PersonId, Refusal, RoomId, RuleId, Visibility, read};
+use hansard_domain::{Action, Content, Member, Outcome, PersonId, Refusal, RoomId, RuleId, Visibility, read};
 use hansard_storage::{ShardRows, StoreError};
 use tokio::sync::broadcast::error::RecvError;
 use tokio::time::Instant;
@@ -145,7 +145,8 @@ impl ShardHandle {
     ) -> Result<bool, StoreError> {
         let Some(policy) = self.rules.policy() else { return Ok(true) };
         let public = read::room_state(rows, room)?.is_some_and(|state| state.visibility == Visibility::Public);
-        if !public || read::membership(rows, room, person)?.is_some_and(|member| !now || !member.has_left()) {
+        let knows_room = |member: Member| member.was_admitted() && (!now || !member.has_left());
+        if !public || read::membership(rows, room, person)?.is_some_and(knows_room) {
             return Ok(true);
         }
         if !self.leads().serving {

@@ -2,6 +2,7 @@
 
 mod entrants;
 pub(super) mod history;
+pub(super) mod imports;
 pub(super) mod permit_cache;
 pub(super) mod room_policy;
 pub(super) mod rosters;

@@ -41,7 +41,7 @@ pub(in crate::shard) struct PolicyTime {
 pub(in crate::shard) struct RoomPolicy(Mutex<RoomPolicyState>);
 
 #[derive(Default)]
-struct RoomPolicyState {
+pub(super) struct RoomPolicyState {
     epoch: PolicyEpoch,
     /// Whether all rooms have been checked, and none has a member whom the policy excludes.
     all_compliant: bool,
@@ -54,6 +54,8 @@ struct RoomPolicyState {
     pruned: Option<Instant>,
     /// Counts the changes to users' segments.
     segment_changes: u64,
+    /// The room that an import is writing to, and the segments of the authors in flight who are not its members.
+    pub(super) imported_authors: Option<(RoomId, Segments)>,
 }
 
 impl RoomPolicyState {
@@ -176,7 +178,7 @@ impl RoomPolicy {
     }
 
     /// Decides whether the policy lets `person` join the room's members, and whether they may read its history.
-    fn check_entry(
+    pub(super) fn check_entry(
         &self,
         rules: &Rules,
         rows: &ShardRows,
@@ -289,7 +291,8 @@ impl RoomPolicy {
             let admission = self.with(epoch, |cache| {
                 // If the occupancy was evicted or went stale meanwhile, the loop reads it again.
                 let occupancy = cache.occupancies.get_mut(&room).filter(|occupancy| !occupancy.is_stale)?;
-                if barred.intersects(occupancy.segments) {
+                let is_importing = |(id, authors): (RoomId, Segments)| id == room && barred.intersects(authors);
+                if barred.intersects(occupancy.segments) || cache.imported_authors.is_some_and(is_importing) {
                     return Some(None);
                 }
                 let now = Instant::now();
@@ -381,7 +384,7 @@ impl RoomPolicy {
         Ok(self.current_occupancy(rules, rows, epoch, room, matters)?.has(Zone::Outside))
     }
 
-    fn with<T>(&self, epoch: PolicyEpoch, work: impl FnOnce(&mut RoomPolicyState) -> T) -> T {
+    pub(super) fn with<T>(&self, epoch: PolicyEpoch, work: impl FnOnce(&mut RoomPolicyState) -> T) -> T {
         let mut cache = self.lock();
         if cache.epoch != epoch {
             *cache = RoomPolicyState { epoch, ..RoomPolicyState::default() };
@@ -389,7 +392,7 @@ impl RoomPolicy {
         work(&mut cache)
     }
 
-    fn lock(&self) -> MutexGuard<'_, RoomPolicyState> {
+    pub(super) fn lock(&self) -> MutexGuard<'_, RoomPolicyState> {
         self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }

@@ -32,11 +32,18 @@ use crate::shard::replica::leadership::Leadership;
 /// The maximum number of entries in flight. Three hide the round trip and the sync; more would make entries small.
 const MAX_IN_FLIGHT: usize = 3;
 /// The error for a command that was not proposed because of load. Capacity may free up a few entries later.
-const OVERLOADED: ProposeError = ProposeError::Overloaded { retry_after: Duration::from_millis(100) };
+pub(in crate::shard) const OVERLOADED: ProposeError =
+    ProposeError::Overloaded { retry_after: Duration::from_millis(100) };
 const LEASE_EXPIRED: ProposeError =
     ProposeError::Unknown { reason: "the lease of the shard's home office has expired" };
 
-pub(in crate::shard) struct Proposals<T: Item>(Arc<Handle<T>>);
+pub(in crate::shard) struct Proposals<T: Item>(Arc<Shared<T>>);
+
+struct Shared<T: Item> {
+    queue: Handle<T>,
+    /// Proposes the entries that bypass the queue.
+    proposer: Proposer,
+}
 
 impl<T: Item> Clone for Proposals<T> {
     fn clone(&self) -> Self {
@@ -65,14 +72,14 @@ impl<T: Item> Proposals<T> {
             gate: replica.inner.gate.clone(),
             timings: replica.progress().timings().clone(),
         };
-        tokio::spawn(proposer.run(queue));
-        Proposals(Arc::new(handle))
+        tokio::spawn(proposer.clone().run(queue));
+        Proposals(Arc::new(Shared { queue: handle, proposer }))
     }
 
     /// Queues a command for proposal. `responder` receives the outcome, or the reason why there is none.
     pub(in crate::shard) fn put(&self, item: T, responder: Responder<T::Outcome>) {
         let waiting = Waiting { item, responder, span: tracing::debug_span!("commit") };
-        match self.0.put(waiting) {
+        match self.0.queue.put(waiting) {
             Ok(rejected) => rejected.into_iter().for_each(|waiting| waiting.responder.send(Err(OVERLOADED))),
             Err(waiting) => waiting.responder.send(Err(ProposeError::NotLeader { leader: None })),
         }
@@ -89,8 +96,35 @@ impl<T: Item> Proposals<T> {
             Err(_) => Err(ProposeError::Unknown { reason: "the commit timed out" }),
         }
     }
+
+    /// Proposes `items` as an entry of their own, so that either all of them commit, in this order, or none does. They
+    /// must fit in one entry. Queued commands, by contrast, may be split over entries that fail independently.
+    pub(in crate::shard) async fn propose_together(
+        &self,
+        items: Vec<T>,
+        timeout: Duration,
+    ) -> Result<Vec<T::Outcome>, ProposeError> {
+        let mut proposer = self.0.proposer.clone();
+        let slot = proposer.slot().await?;
+        let gate = tokio::time::timeout(timeout, proposer.gate.clone().read_owned()).await.map_err(|_| OVERLOADED)?;
+        proposer.pacer.turn().await;
+        let (mut responders, mut pending) = (Vec::with_capacity(items.len()), Vec::with_capacity(items.len()));
+        for _ in &items {
+            let (sender, outcome) = oneshot::channel();
+            responders.push(Responder::new(|result| drop(sender.send(result))));
+            pending.push(outcome);
+        }
+        let in_flight_guard = proposer.pacer.start_entry(items.len());
+        proposer.propose(Gathered { items, responders, spans: Vec::new() }, (slot, gate), in_flight_guard).await;
+        let mut outcomes = Vec::with_capacity(pending.len());
+        for outcome in pending {
+            outcomes.push(outcome.await.unwrap_or(Err(ProposeError::Unknown { reason: "the shard stopped" }))?);
+        }
+        Ok(outcomes)
+    }
 }
 
+#[derive(Clone)]
 struct Proposer {
     group: Group,
     leadership: watch::Receiver<Leadership>,

@@ -11,6 +11,7 @@ pub(super) mod contacts;
 mod context;
 mod drafts;
 mod hooks;
+mod imports;
 mod messages;
 mod name_history;
 mod offices;

@@ -95,9 +95,9 @@ pub(crate) async fn check(
     }
 }
 
-/// Waits until this node enforces the newest policy, because a target is often allowed just before its first webhook is
-/// created.
-async fn catch_up_with_policy(node: &Arc<Node>) -> Result<(), Status> {
+/// Waits until this node has caught up with `meta` and enforces the newest policy. A target, for example, is often
+/// allowed just before its first webhook is created.
+pub(super) async fn catch_up_with_policy(node: &Arc<Node>) -> Result<(), Status> {
     let (replica, rules) = (replicas::replica(node)?, node.member.host.rules());
     let mut updates = rules.updates();
     follower_reads::catch_up(node, &replica).await?;

@@ -1,0 +1,161 @@
+//! Creates an imported room, and adds its members and former authors.
+
+use std::collections::BTreeSet;
+
+use hansard_domain::meta::identity::Attribute;
+use hansard_domain::{Action, Member, PersonId, Refusal, Role, RoomId, Visibility, read};
+use hansard_proto::import_fields::{Conversation, Participant};
+use hansard_storage::{ShardRows, StoreError};
+
+use super::plan::{ApprovedImport, Plan, Step, refused};
+use crate::shard::error::ProposeError;
+use crate::shard::handle::ShardHandle;
+
+/// A user who gets a row in the room: the position in the request, the user, and the role of a member.
+type Admission = (usize, PersonId, Option<Role>);
+
+impl ShardHandle {
+    /// Creates or finds a conversation's room. Returns the positions of the participants who were left out.
+    ///
+    /// # Errors
+    /// Fails if the call is refused as a whole, or if the proposal has no outcome. Retrying is safe.
+    pub(crate) async fn import_room(
+        &self,
+        import: ApprovedImport,
+        room: RoomId,
+        conversation: Conversation,
+        must_exist: bool,
+    ) -> Result<Vec<(usize, Refusal)>, ProposeError> {
+        let is_retired = !room.is_after_failovers(self.guard.lease.view().failovers_in_ids(self.id()));
+        let fill = move |plan: &mut Plan, rows: &ShardRows| match read::room_state(rows, room)? {
+            None if must_exist => Ok(Err(refused(Refusal::RoomUnknown, "no room has this id"))),
+            None if is_retired => Ok(Err(ProposeError::RoomIdRetired)),
+            Some(state) if state.visibility == Visibility::Public && conversation.visibility != Visibility::Public => {
+                let note = "the conversation has become private, but its room is public; make the room private first";
+                Ok(Err(refused(Refusal::RoomExists, note)))
+            }
+            state => {
+                let planned = match conversation.pair() {
+                    Some(pair) => plan.add_dm(rows, &conversation, pair)?,
+                    None => plan.add_room(rows, &conversation, state.is_some_and(|state| state.messages > 0))?,
+                };
+                Ok(planned.map_err(|refusal| refused(refusal, "the room cannot be created")))
+            }
+        };
+        let (mut plan, planned) = self.plan_import(import, room, fill).await?;
+        planned?;
+        plan.commit().await?;
+        Ok(plan.into_refused())
+    }
+}
+
+impl Plan {
+    fn add_dm(
+        &mut self,
+        rows: &ShardRows,
+        conversation: &Conversation,
+        pair: [PersonId; 2],
+    ) -> Result<Result<(), Refusal>, StoreError> {
+        for person in pair {
+            if self.shard.people().account(person)?.is_none() {
+                return Ok(Err(Refusal::PersonUnknown));
+            }
+        }
+        let objection = self.turn.policy.check_pair(rows, pair)?;
+        self.refused.extend(objection.into_iter().flat_map(|refusal| [(0, refusal), (1, refusal)]));
+        if read::imported::room(rows, self.room)?.is_some() {
+            return Ok(Ok(()));
+        }
+        // If the policy separates the two users, the room has no members, and only auditors can read it.
+        let role = objection.is_none().then_some(Role::Member);
+        self.add_creation(rows, conversation, (pair[0], role), Some(pair[1]))
+    }
+
+    fn add_room(
+        &mut self,
+        rows: &ShardRows,
+        conversation: &Conversation,
+        is_in_use: bool,
+    ) -> Result<Result<(), Refusal>, StoreError> {
+        let mut admissions = self.admit(rows, conversation, is_in_use)?;
+        if read::imported::room(rows, self.room)?.is_none() {
+            let first = admissions.iter().position(|(_, _, role)| role.is_some()).map(|at| admissions.remove(at));
+            let creator = first.map_or((self.import.operator, None), |(_, person, role)| (person, role));
+            if let Err(refusal) = self.add_creation(rows, conversation, creator, None)? {
+                return Ok(Err(refusal));
+            }
+        }
+        for (position, person, role) in admissions {
+            self.add(rows, position, self.step(person, Action::ImportMember { room: self.room, role }))?;
+        }
+        Ok(Ok(()))
+    }
+
+    fn add_creation(
+        &mut self,
+        rows: &ShardRows,
+        conversation: &Conversation,
+        (creator, role): (PersonId, Option<Role>),
+        peer: Option<PersonId>,
+    ) -> Result<Result<(), Refusal>, StoreError> {
+        let action = Action::ImportRoom { room: self.room, visibility: conversation.visibility, peer, role };
+        let written_us = conversation.created_us.filter(|time_us| (1..=self.shard.now_us()).contains(time_us));
+        let step = Step { content: conversation.labels.clone(), written_us, ..self.step(creator, action) };
+        let created = self.create(rows, step)?;
+        // A DM that already exists is only marked.
+        if read::room_state(rows, self.room)?.is_none() {
+            self.begin(rows)?;
+        }
+        Ok(created)
+    }
+
+    /// Decides who becomes a member, and who is recorded as a former author. Leaves out users who need no change.
+    fn admit(
+        &mut self,
+        rows: &ShardRows,
+        conversation: &Conversation,
+        is_in_use: bool,
+    ) -> Result<Vec<Admission>, StoreError> {
+        let (mut known, mut seen) = (Vec::new(), BTreeSet::new());
+        for (position, participant) in conversation.participants.iter().enumerate() {
+            if !seen.insert(participant.person) {
+                continue;
+            }
+            let Some(account) = self.shard.people().account(participant.person)? else {
+                self.refused.push((position, Refusal::PersonUnknown));
+                continue;
+            };
+            let role = match conversation.visibility {
+                // A group DM is named after its members, so it keeps locked accounts.
+                Visibility::Group => participant.role.map(|_| Role::Member),
+                _ => participant.role.filter(|_| !account.account.attributes.has(Attribute::Imported)),
+            };
+            if !participant.is_silent {
+                self.turn.policy.announce_author(participant.person);
+            }
+            known.push((position, Participant { role, ..*participant }));
+        }
+        // If a barrier separates an author from a silent member, the author stays.
+        known.sort_by_key(|(_, participant)| participant.is_silent);
+        let mut admissions = Vec::new();
+        for (position, Participant { person, mut role, is_silent }) in known {
+            let row = read::membership(rows, self.room, person)?;
+            if row.as_ref().is_some_and(Member::was_admitted) {
+                continue;
+            }
+            let objection = match role {
+                None => None,
+                Some(_) if is_in_use => Some(Refusal::RoomInUse),
+                Some(_) => self.turn.policy.admit_member(rows, person)?,
+            };
+            if let Some(refusal) = objection {
+                self.refused.push((position, refusal));
+                role = None;
+            }
+            if role.is_some() || (row.is_none() && !is_silent) {
+                admissions.push((position, person, role));
+            }
+        }
+        Ok(admissions)
+    }
+}
