@@ -346,6 +346,22 @@ mod tests {
         assert!(!is_unknown(None, &timed_out, "LEVEL_TOO_LOW"), "a read changes nothing");
     }
 
+    /// The router may still be retrying the abandoned attempt when it refuses the new one.
+    #[test]
+    fn unstored_refusal_of_a_repeated_send_is_unknown() {
+        let (mut requests, id) = (Requests::default(), Key::Frame(RequestId::fresh()));
+        let submit = |requests: &mut Requests| {
+            let response = requests.insert(id, Bytes::new(), None, Instant::now()).expect("the frame is the same");
+            requests.next_attempt(id);
+            response
+        };
+        drop(submit(&mut requests));
+        requests.forget(id);
+        let mut repeated = submit(&mut requests);
+        requests.fail(id, status::new(Code::FailedPrecondition, "LEVEL_TOO_LOW", "no"));
+        assert!(matches!(repeated.try_recv(), Ok(Err(ClientError::Unknown { .. }))));
+    }
+
     /// A send is abandoned and retried, and the response to the first attempt acks the retry.
     #[tokio::test]
     async fn late_response_does_not_settle_another_request_with_same_id() {

@@ -35,7 +35,8 @@ test('an unstored refusal is final, unless an earlier attempt of a change may be
     () => undefined,
   );
   const fail = (code: number, reason: string) => {
-    calls.onReply({ id, status: { code, details: [{ '@type': 'google.rpc.ErrorInfo', reason }] } });
+    const info = { '@type': 'google.rpc.ErrorInfo', reason };
+    calls.onReply({ id, status: { code, details: [info] } });
     t.mock.timers.tick(3000);
   };
   const hasCode = (code: number) => (error: unknown) => error instanceof Refused && error.fault.code === code;

@@ -401,6 +401,9 @@ fn is_change(call: &Call) -> bool {
             | Call::ReuseRoom(_)
             | Call::EraseContents(_)
             | Call::Quarantine(_)
+            | Call::ClaimConversation(_)
+            | Call::ImportRoom(_)
+            | Call::ImportItems(_)
     )
 }
 
