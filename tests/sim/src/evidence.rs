@@ -61,6 +61,17 @@ pub(crate) struct Stored {
     pub(crate) level: u64,
     /// Whether it was recovered from a lost office's disks.
     pub(crate) recovered: bool,
+    /// Set if it is marked as imported.
+    pub(crate) origin: Option<Origin>,
+}
+
+/// What an imported entry says about its origin.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) struct Origin {
+    /// The import's number, or 0 if the entry has no claim.
+    pub(crate) import: u64,
+    /// The original time, in microseconds since 1970.
+    pub(crate) time_us: i64,
 }
 
 impl Stored {
@@ -240,6 +251,9 @@ fn stored(seq: u64, row: EventRow) -> Result<Stored> {
         Body::Kept { content, .. } => Content::decode(&content.open())?,
         Body::Erased(_) => Content::default(),
     };
+    let origin = row
+        .is_imported()
+        .then(|| Origin { import: content.claim().map_or(0, |claim| claim.import), time_us: row.original_time_us() });
     Ok(Stored {
         seq,
         kind: row.kind,
@@ -252,6 +266,7 @@ fn stored(seq: u64, row: EventRow) -> Result<Stored> {
         redacted: row.state == ContentState::Redacted,
         level: row.level,
         recovered: content.recovered.is_some(),
+        origin,
     })
 }
 

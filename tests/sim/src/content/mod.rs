@@ -1,7 +1,9 @@
 //! Replies that are also shown in the room, link previews, drafts and statuses. They run beside the webhooks, whose
 //! workers also fetch the previews. Each room has an author, and a second member who saves drafts and sets statuses.
+//! An operator meanwhile runs [`imports`] into other rooms.
 
 mod drafts;
+mod imports;
 mod invariants;
 mod messages;
 mod notes;
@@ -49,11 +51,11 @@ struct Room {
 
 /// Runs until the faults have ended and the users have read the final state.
 pub(crate) async fn run(routers: usize, history: History, mut rng: StdRng) -> turmoil::Result {
-    let rooms = (0..ROOMS).map(|number| {
+    let rooms = Vec::from_iter((0..ROOMS).map(|number| {
         let (history, rng) = (history.clone(), StdRng::from_rng(&mut rng));
         Box::pin(async move { Box::pin(Room::enter(number, routers, history)).await?.run(rng).await })
-    });
-    try_join_all(rooms).await.map(drop)
+    }));
+    tokio::try_join!(try_join_all(rooms), Box::pin(imports::run(routers, history, rng))).map(drop)
 }
 
 async fn retry<T>(client: &Client, call: impl AsyncFn(Client) -> Result<T, ClientError>) -> Result<T, ClientError> {

@@ -42,6 +42,7 @@ fn stored(seq: u64, kind: Kind, actor: &str, text: &str, begun: u64) -> Stored {
         text,
         redacted: false,
         recovered: false,
+        origin: None,
         level: NEWEST,
     }
 }

@@ -10,6 +10,7 @@ use hansard_client::v1::Event;
 use hansard_domain::{Kind, RoomId};
 
 use super::{
+    imports,
     notes::{DRAFT_MARKER, Listing, Notes, RoomNotes, Save},
     pages::title_of,
     statuses::EMOJI,
@@ -41,7 +42,7 @@ const ALL: [(&str, Check); 9] = [
 /// Returns the violations, and takes the users' rooms out of the evidence, because other invariants do not know them.
 pub(crate) fn check(notes: &Notes, evidence: &mut Evidence) -> Result<Vec<String>> {
     let fetched = notes.fetched.lock().unwrap_or_else(PoisonError::into_inner);
-    let mut violations = Vec::new();
+    let mut violations = imports::check(&notes.imports, &fetched, evidence);
     for room in notes.rooms.values() {
         let mut take = |id: &str| evidence.rooms.remove(id).map(|room| room.entries).unwrap_or_default();
         let (entries, profile) = (take(&room.id), take(&RoomId::of_profile(room.users[1].parse()?).to_string()));

@@ -27,6 +27,7 @@ fn entry(seq: u64, kind: Kind, target: Option<u64>, text: &str) -> Stored {
         redacted: false,
         level: 4,
         recovered: false,
+        origin: None,
     }
 }
 

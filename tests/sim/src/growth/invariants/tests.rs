@@ -78,6 +78,7 @@ fn world() -> World {
         redacted: false,
         level: 0,
         recovered: false,
+        origin: None,
     });
     let opened = Header { subject_shard: Some(ADDED), ..header(Kind::ShardOpened) };
     let followed = Header { epoch: Some(1), ..header(Kind::HoldsFollowed) };

@@ -18,6 +18,7 @@ fn entry(seq: u64, kind: Kind, actor: &str, about: &str) -> Stored {
         redacted: false,
         level: 4,
         recovered: false,
+        origin: None,
     }
 }
 
