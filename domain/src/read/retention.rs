@@ -5,8 +5,8 @@ use std::collections::BTreeMap;
 
 use bytes::Bytes;
 
-use super::audit::{Views, is_held, versions, views};
-use super::{labels, link_preview};
+use super::audit::{Views, is_held, text_time_us, versions, views};
+use super::{imported, labels, link_preview};
 use crate::audit_log::event::EventRow;
 use crate::base::ids::{PersonId, RequestId, RoomId};
 use crate::base::kind::Kind;
@@ -145,7 +145,7 @@ impl Erasable {
             }
         }
         let kept = versions.iter().chain(drafts).filter(|(_, version)| matches!(version.body, Body::Kept { .. }));
-        match kept.map(|(_, version)| min_retention(labels::author(version), version.time_us)).max() {
+        match kept.map(|(_, version)| min_retention(labels::author(version), text_time_us(version))).max() {
             Some(MinRetentionState::NeedsApproval) => {
                 self.early.push(seq);
                 return Ok(());
@@ -269,6 +269,11 @@ pub struct Due {
     pub restate: Option<(PersonId, Content)>,
 }
 
+/// Returns the seq of a room's newest imported entry, or 0. Up to there, its entries do not expire in order.
+pub fn last_imported<R: Rows>(rows: &R, room: RoomId) -> Result<u64, R::Error> {
+    Ok(imported::room(rows, room)?.map_or(0, |state| state.last_seq))
+}
+
 /// Returns an entry's target with its seq, unless its content is already erased.
 fn kept_target<R: Rows>(rows: &R, room: RoomId, row: &EventRow) -> Result<Option<(u64, EventRow)>, R::Error> {
     let Some(seq) = row.target else { return Ok(None) };
@@ -278,6 +283,8 @@ fn kept_target<R: Rows>(rows: &R, room: RoomId, row: &EventRow) -> Result<Option
 
 /// Finds the entries of a room above `after` whose retention has ended, skipping those that an earlier scan finished.
 /// `keep_us` gives the retention period for an author and a time, in microseconds. `shortest_us` is its minimum.
+///
+/// The scan ends at the first entry that is too young to expire, unless imported entries follow it.
 pub fn due<R: Rows>(
     rows: &R,
     room: RoomId,
@@ -293,9 +300,12 @@ pub fn due<R: Rows>(
     let mut due = Due { done: after, next_us: i64::MAX, oldest_us: i64::MAX, ..Due::default() };
     let mut kept = false;
     let state = if with_labels { super::room(rows, room)? } else { None };
+    let imported_seq = if shortest_us == i64::MAX { 0 } else { last_imported(rows, room)? };
     events::visit(rows, room, (after + 1, u64::MAX), false, &mut |seq, row| {
-        if row.time_us.saturating_add(shortest_us) > now_us {
-            due.next_us = due.next_us.min(row.time_us.saturating_add(shortest_us));
+        let time_us = row.original_time_us();
+        let earliest_us = time_us.saturating_add(shortest_us);
+        if earliest_us > now_us && seq > imported_seq {
+            due.next_us = due.next_us.min(earliest_us);
             return false;
         }
         left -= 1;
@@ -310,7 +320,10 @@ pub fn due<R: Rows>(
             kind => kind.is_erasable() && matches!(row.body, Body::Kept { .. }),
         };
         if expires {
-            let ends_us = row.time_us.saturating_add(keep_us(labels::author(&row), row.time_us));
+            let ends_us = match earliest_us > now_us {
+                true => earliest_us,
+                false => time_us.saturating_add(keep_us(labels::author(&row), time_us)),
+            };
             match ends_us <= now_us {
                 true => old.push((seq, row)),
                 false => {
@@ -342,8 +355,8 @@ pub fn due<R: Rows>(
             let previews = link_preview::entries(rows, room, entry)?;
             for (at, version) in versions(rows, room, entry, &row)?.into_iter().chain(previews) {
                 held |= is_held(rows, room, &holds, at, &version)?;
-                ends_us =
-                    ends_us.max(version.time_us.saturating_add(keep_us(labels::author(&version), version.time_us)));
+                let time_us = text_time_us(&version);
+                ends_us = ends_us.max(time_us.saturating_add(keep_us(labels::author(&version), time_us)));
             }
             let in_use = state.as_ref().filter(|_| entry == 1).map(|state| labels::in_use(state, entry, &row));
             if held || ends_us > now_us {

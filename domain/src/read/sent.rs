@@ -1,6 +1,7 @@
 //! Finds what a user has sent since a given time, for operators who need to redact it: the rooms and the number of
 //! recipients, but no text. Rooms that the user has left are included, since their deduplication rows remain.
 
+use crate::audit_log::event::EventRow;
 use crate::base::ids::{PersonId, RoomId};
 use crate::limits::MAX_PAGE;
 use crate::lookup::events;
@@ -71,12 +72,17 @@ pub fn has_sent_between<R: Rows>(rows: &R, person: PersonId, from_us: i64, until
     let (mut after, mut has_sent) = (None, false);
     while !has_sent && let Some(room) = next_room(rows, person, after)? {
         events::visit(rows, room, (1, u64::MAX), true, &mut |_, row| {
-            has_sent = row.actor == person && row.kind.is_message() && (from_us..=until_us).contains(&row.time_us);
+            has_sent = row.actor == person && is_sent(&row) && (from_us..=until_us).contains(&row.time_us);
             !has_sent && row.time_us >= from_us
         })?;
         after = Some(room);
     }
     Ok(has_sent)
+}
+
+/// Whether the entry is a message that its author sent at the entry's time.
+fn is_sent(row: &EventRow) -> bool {
+    row.kind.is_message() && !row.is_imported()
 }
 
 /// Returns the next request scope above `after` in which the user has made a request.
@@ -100,7 +106,7 @@ fn messages<R: Rows>(rows: &R, room: RoomId, person: PersonId, since_us: i64) ->
             return false;
         }
         left -= 1;
-        let theirs = row.actor == person && row.kind.is_message() && !row.state.is_hidden();
+        let theirs = row.actor == person && is_sent(&row) && !row.state.is_hidden();
         seqs.extend(theirs.then_some(seq));
         left > 0 && seqs.len() < MAX_LISTED_MESSAGES
     })?;
@@ -115,7 +121,7 @@ pub fn is_responding<R: Rows>(rows: &R, room: RoomId, person: PersonId, since_us
     events::visit(rows, room, (1, u64::MAX), true, &mut |_, row| {
         left -= 1;
         let is_message = row.kind.is_message();
-        found = is_message && row.actor != person && row.time_us >= since_us;
+        found = is_sent(&row) && row.actor != person && row.time_us >= since_us;
         !is_message && row.time_us >= since_us && left > 0
     })?;
     Ok(found)

@@ -2,6 +2,7 @@
 //! originally written.
 
 mod by_seq;
+mod head;
 mod later_readers;
 
 use std::collections::BTreeMap;
@@ -11,6 +12,9 @@ use bytes::Bytes;
 pub use by_seq::{any_direct, covers_room, is_own_case, recorded, written};
 pub use later_readers::{LaterReader, later_readers};
 
+use self::head::{MAX_SEARCHED_ENTRIES, head_at, newest_of};
+use super::current::apply_edit;
+use super::imported;
 use super::rooms::{RoomView, group_of, name_at};
 use crate::audit_log::event::{ContentState, EventRow};
 use crate::base::ids::{PersonId, RoomId};
@@ -41,6 +45,9 @@ pub type Views = Vec<(Vec<VisibleRanges>, ResolvedExtent)>;
 pub fn views<R: Rows>(rows: &R, room: RoomId, extents: &[ResolvedExtent]) -> Result<Views, R::Error> {
     let mut found = Vec::new();
     let origin = super::branches::origin_for(rows, room, extents)?;
+    let names_people = extents.iter().any(|extent| extent.people.is_some());
+    let import = if names_people { imported::room(rows, room)?.filter(|import| import.last_seq > 0) } else { None };
+    let pair = if import.is_some() { super::room(rows, room)?.and_then(|state| state.pair) } else { None };
     for extent in extents.iter().filter(|extent| extent.has_room(room) || extent.has_room(origin)) {
         let Some(people) = &extent.people else {
             found.push((vec![VisibleRanges::all()], extent.clone()));
@@ -50,6 +57,13 @@ pub fn views<R: Rows>(rows: &R, room: RoomId, extents: &[ResolvedExtent]) -> Res
         for person in people {
             let sight = super::member(rows, room, *person)?.as_ref().map(VisibleRanges::from);
             sights.extend(sight.filter(|sight| !sight.intervals().is_empty()));
+            let span = match import {
+                // Both users received all of an imported DM, even if they have no access to it now.
+                Some(import) if pair.is_some_and(|pair| pair.contains(person)) => Some((1, import.last_seq)),
+                Some(_) => imported::author_span(rows, room, *person)?,
+                None => None,
+            };
+            sights.extend(span.map(VisibleRanges::author_span));
         }
         if !sights.is_empty() {
             found.push((sights, extent.clone()));
@@ -92,6 +106,9 @@ pub struct ConversationPage {
     pub to: u64,
     /// The newest in-scope seq at the requested time, or 0 if there is none.
     pub head: u64,
+    /// The seq that determines the members at the requested time. It is below `head` if history from before that time
+    /// was imported afterwards.
+    pub members_seq: u64,
 }
 
 impl ConversationPage {
@@ -118,19 +135,27 @@ pub fn conversation<R: Rows>(
         return Ok(Err(Refusal::OutOfScope));
     }
     // Report the newest in-scope seq as the head, since the number of later entries is out of scope too.
-    let head = newest_of(rows, room, head_at(rows, room, state.head, request.at_us)?, &views)?.unwrap_or(0);
+    let recorded = head_at(rows, room, state.head, request.at_us)?;
+    let head = newest_of(rows, room, (recorded, request.at_us), &views)?.0.unwrap_or(0);
     let backwards = request.before > 0;
     let last = if backwards { head.min(request.before - 1) } else { head };
-    let mut page = ConversationPage { head, to: request.after, ..ConversationPage::default() };
+    let mut page =
+        ConversationPage { head, members_seq: head.min(recorded), to: request.after, ..ConversationPage::default() };
+    let reader = ScopedReader { rows, room, views: &views, at_us: request.at_us, as_written: request.as_written };
     let (mut left, mut bytes_left) = (request.limit.clamp(1, MAX_PAGE), MAX_PAGE_BYTES as i64);
     let mut seen = Vec::new();
     if request.after < last {
         events::visit(rows, room, (request.after + 1, last), backwards, &mut |seq, row| {
+            // Imported entries outside the scope's dates can lie anywhere below the head, so they do not fill the page.
+            if row.is_imported() && !reader.covers(seq, &row) {
+                seen.push((seq, None));
+                return seen.len() < MAX_VISITED_ROWS;
+            }
             left -= 1;
             if let Body::Kept { content, .. } = &row.body {
                 bytes_left -= content.bytes.len() as i64;
             }
-            seen.push((seq, row));
+            seen.push((seq, Some(row)));
             left > 0 && bytes_left > 0
         })?;
     }
@@ -140,7 +165,6 @@ pub fn conversation<R: Rows>(
     if let (Some((first, _)), Some((latest, _))) = (seen.first(), seen.last()) {
         (page.from, page.to) = if backwards { (*first, last) } else { (request.after + 1, *latest) };
     }
-    let reader = ScopedReader { rows, room, views: &views, at_us: request.at_us, as_written: request.as_written };
     // The next expected seq. Any seqs that are skipped were lost in a restore.
     let mut next = page.from;
     for (seq, row) in seen {
@@ -148,7 +172,7 @@ pub fn conversation<R: Rows>(
             page.skip(next, seq - 1, GapReason::Lost);
         }
         next = seq + 1;
-        match reader.show(seq, &row)? {
+        match row.map_or(Ok(Err(GapReason::Withheld)), |row| reader.show(seq, &row))? {
             Ok(entry) => page.entries.push(entry),
             Err(reason) => page.skip(seq, seq, reason),
         }
@@ -157,48 +181,6 @@ pub fn conversation<R: Rows>(
         page.skip(next, page.to, GapReason::Lost);
     }
     Ok(Ok(page))
-}
-
-/// Returns a room's newest seq at `at_us`, by binary search: times increase with seqs.
-fn head_at<R: Rows>(rows: &R, room: RoomId, head: u64, at_us: i64) -> Result<u64, R::Error> {
-    if at_us == i64::MAX {
-        return Ok(head);
-    }
-    let (mut low, mut high) = (0, head);
-    while low < high {
-        let middle = low + (high - low).div_ceil(2);
-        // If `middle` was lost in a restore, the next existing entry decides.
-        let mut early = false;
-        events::visit(rows, room, (middle, head), false, &mut |_, row| {
-            early = row.time_us <= at_us;
-            false
-        })?;
-        (low, high) = if early { (middle, high) } else { (low, middle - 1) };
-    }
-    Ok(low)
-}
-
-/// Returns the newest seq up to `head` that the view covers, if any.
-fn newest<R: Rows>(
-    rows: &R,
-    room: RoomId,
-    head: u64,
-    (sights, extent): &(Vec<VisibleRanges>, ResolvedExtent),
-) -> Result<Option<u64>, R::Error> {
-    let last = match extent.until_us {
-        i64::MAX => head,
-        until_us => head_at(rows, room, head, until_us - 1)?,
-    };
-    let seen = sights.iter().flat_map(VisibleRanges::intervals).filter(|seen| seen.from <= last);
-    let Some(seq) = seen.map(|seen| seen.to.map_or(last, |to| to.min(last))).max() else { return Ok(None) };
-    let in_time =
-        extent.from_us == 0 || events::event(rows, room, seq)?.is_some_and(|row| extent.has_time(row.time_us));
-    Ok(in_time.then_some(seq))
-}
-
-/// Returns the newest seq up to `head` that any of the views covers.
-fn newest_of<R: Rows>(rows: &R, room: RoomId, head: u64, views: &Views) -> Result<Option<u64>, R::Error> {
-    views.iter().try_fold(None, |latest, view| Ok(latest.max(newest(rows, room, head, view)?)))
 }
 
 struct ScopedReader<'a, R> {
@@ -211,7 +193,7 @@ struct ScopedReader<'a, R> {
 
 impl<R: Rows> ScopedReader<'_, R> {
     fn covers(&self, seq: u64, row: &EventRow) -> bool {
-        row.time_us <= self.at_us && in_scope(self.views, seq, row)
+        row.original_time_us() <= self.at_us && in_scope(self.views, seq, row)
     }
 
     fn show(&self, seq: u64, row: &EventRow) -> Result<Result<AuditedEntry, GapReason>, R::Error> {
@@ -236,6 +218,9 @@ impl<R: Rows> ScopedReader<'_, R> {
             Some((by, change)) => {
                 entry.changed_by = by;
                 match (change.kind, self.as_written) {
+                    (Kind::Edit, false) if row.is_imported() && row.kind.is_message() => {
+                        (apply_edit(&own, stored_content(&change)), ContentState::Edited)
+                    }
                     (Kind::Edit, false) => (stored_content(&change), ContentState::Edited),
                     (Kind::Edit, true) => (own, ContentState::Edited),
                     (_, true) => (own, ContentState::Redacted),
@@ -333,6 +318,8 @@ impl Presence {
         let role = row.role.unwrap_or(Role::Member);
         let mut set = |person: PersonId, role: Role, inside: bool| self.people.insert(person, (role, inside));
         match (row.kind, row.person) {
+            // An import creates a room without a role if it cannot admit any user.
+            (Kind::RoomCreated, _) if row.is_imported() && row.role.is_none() => {}
             // An entry that reopens a DM names the peer, as does the one that creates it.
             (Kind::RoomCreated | Kind::Joined, peer) => {
                 set(row.actor, role, true);
@@ -341,6 +328,8 @@ impl Presence {
             (Kind::Renamed, _) if row.role.is_some() => {
                 set(row.actor, role, true);
             }
+            // This entry names a former author, who never was a member here and can be invited like anybody else.
+            (Kind::Left, _) if row.is_imported() => {}
             (Kind::Left, _) => {
                 set(row.actor, Role::Guest, false);
             }
@@ -397,15 +386,17 @@ pub fn rooms<R: Rows>(
         }
         !more
     })?;
-    let (mut found, mut last) = (Vec::new(), after);
+    let (mut found, mut last, mut searched) = (Vec::new(), after, 0);
     for (id, room) in scanned {
-        if found.len() == limit {
+        if found.len() == limit || searched >= MAX_SEARCHED_ENTRIES {
             more = true;
             break;
         }
         last = Some(id);
         let views = views(rows, id, extents)?;
-        if let Some(head) = newest_of(rows, id, room.head, &views)? {
+        let (head, cost) = newest_of(rows, id, (room.head, i64::MAX), &views)?;
+        searched += cost;
+        if let Some(head) = head {
             // The current member count is shown only if the scope extends to the present.
             let members = if covers_present(&views, head) { room.members } else { 0 };
             found.push((view(rows, id, &Room { head, members, ..room.clone() })?, room.pair));
@@ -426,6 +417,7 @@ fn view<R: Rows>(rows: &R, id: RoomId, room: &Room) -> Result<RoomView, R::Error
         history_shared: false,
         posting_restricted: false,
         awaits_message: false,
+        joined_by_import: false,
         head: room.head,
         created_us: room.created_us,
         members: room.members,
@@ -439,13 +431,21 @@ fn view<R: Rows>(rows: &R, id: RoomId, room: &Room) -> Result<RoomView, R::Error
     })
 }
 
+/// Returns when an entry's text was written. An imported message has only its last text, which may be from an edit.
+pub(super) fn text_time_us(row: &EventRow) -> i64 {
+    let claim = if row.is_imported() { super::labels::content(row).claim() } else { None };
+    claim.and_then(|claim| claim.edited_us).unwrap_or(i64::MIN).max(row.original_time_us())
+}
+
 /// Returns whether a legal hold protects an entry. `views` are the holds' views. A hold's keywords may match any
 /// version of a message.
 pub fn is_held<R: Rows>(rows: &R, room: RoomId, views: &Views, seq: u64, row: &EventRow) -> Result<bool, R::Error> {
     for (sights, extent) in views {
         let own = extent.people.as_ref().is_some_and(|people| people.contains(&row.actor));
-        let seen = || sights.iter().any(|sight| sight.withholds(seq, None).is_none());
-        if !extent.has_time(row.time_us) || !(own || seen()) {
+        let applies = |sight: &&VisibleRanges| row.is_imported() || !sight.is_author_span();
+        let seen = || sights.iter().filter(applies).any(|sight| sight.withholds(seq, None).is_none());
+        let in_time = extent.has_time(row.original_time_us()) || extent.has_time(text_time_us(row));
+        if !in_time || !(own || seen()) {
             continue;
         }
         if extent.words.is_empty() {
@@ -465,5 +465,7 @@ pub fn is_held<R: Rows>(rows: &R, room: RoomId, views: &Views, seq: u64, row: &E
     Ok(false)
 }
 
+#[cfg(test)]
+mod import_tests;
 #[cfg(test)]
 mod tests;

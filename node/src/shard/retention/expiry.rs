@@ -34,6 +34,20 @@ struct Progress {
     at: Option<u64>,
     /// When the room is next due, in microseconds UTC. During a scan it covers only the part scanned so far.
     wake_us: i64,
+    /// The newest imported seq that the scans have covered, or that the current scan will cover.
+    imported: u64,
+}
+
+impl Progress {
+    /// Schedules a scan of the entries that were imported since the last one, up to the seq `imported`. They may be due
+    /// at once, long before `wake_us`.
+    fn with_imported(self, imported: u64, now_us: i64) -> Self {
+        if self.at.is_some() || imported <= self.imported {
+            return self;
+        }
+        let at = (self.wake_us > now_us).then_some(self.imported.max(self.done));
+        Self { at, imported, ..self }
+    }
 }
 
 /// The progress of expiry in all rooms, valid for one set of retention rules and one revision of the holds.
@@ -76,16 +90,23 @@ impl ShardHandle {
             }
         }
         let after = expiry.after;
-        let Ok(rooms) = self.read_applied(move |rows| retention::rooms(rows, after, ROOMS_PER_ROUND)).await else {
-            return;
+        let list = move |rows: &ShardRows| {
+            let rooms = retention::rooms(rows, after, ROOMS_PER_ROUND)?;
+            let imported = rooms.items.iter().map(|room| retention::last_imported(rows, *room));
+            let imported = imported.collect::<Result<Vec<u64>, _>>()?;
+            Ok((rooms, imported))
         };
+        let Ok((rooms, imported)) = self.read_applied(list).await else { return };
         expiry.after = rooms.items.last().copied().filter(|_| rooms.more);
-        for room in rooms.items {
-            let mut progress = expiry.rooms.get(&room).copied().unwrap_or_default();
+        for (room, imported) in rooms.items.into_iter().zip(imported) {
+            let mut progress = expiry.rooms.get(&room).copied().unwrap_or_default().with_imported(imported, now_us);
             while Instant::now() < until && (progress.at.is_some() || progress.wake_us <= now_us) {
                 match self.expire_some(room, expiry, &held, progress, now_us).await {
                     Some(next) => progress = next,
-                    None => return,
+                    None => {
+                        expiry.rooms.insert(room, progress);
+                        return;
+                    }
                 }
             }
             expiry.rooms.insert(room, progress);
@@ -133,13 +154,17 @@ impl ShardHandle {
                 .await;
             return matches!(outcome, Ok(Outcome::Committed { .. })).then_some(before);
         }
+        // A scan must read all imported entries that remain. Instead of scanning at each expiry and postponing the
+        // erasure, the scan itself is postponed, by the same delay.
+        let (is_unordered, delay_us) = (before.done < before.imported, max_expiry_delay_us(shortest_us));
+        let next_us = if is_unordered { next_us.saturating_add(delay_us) } else { next_us };
         // Messages written from now on expire after the shortest retention period at the earliest.
         let mut wake_us = next_us.min(now_us.saturating_add(shortest_us));
         if before.at.is_some() {
             wake_us = wake_us.min(before.wake_us);
         }
-        let late_us = oldest_us.saturating_add(max_expiry_delay_us(shortest_us));
-        let postpone = seqs.len() < MAX_ERASED / 2 && late_us > now_us;
+        let late_us = oldest_us.saturating_add(delay_us);
+        let postpone = !is_unordered && seqs.len() < MAX_ERASED / 2 && late_us > now_us;
         let done = if from == before.done && !postpone { done } else { before.done };
         if postpone {
             wake_us = wake_us.min(late_us);
@@ -158,6 +183,24 @@ impl ShardHandle {
             let expire = Permitted { level, ..self.system_command(expire, &content, RuleId::RetentionEnds) };
             let Ok(Outcome::Committed { .. }) = self.put_system(expire).await else { return None };
         }
-        Some(Progress { done, at: next, wake_us })
+        Some(Progress { done, at: next, wake_us, ..before })
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_newly_imported_entries_are_scanned_before_the_room_is_due() {
+        let idle = Progress { done: 10, at: None, wake_us: 100, imported: 500 };
+        let start = |progress: Progress, imported, now_us| {
+            let progress = progress.with_imported(imported, now_us);
+            (progress.at, progress.imported)
+        };
+        assert_eq!(start(idle, 500, 50), (None, 500));
+        assert_eq!(start(idle, 900, 50), (Some(500), 900));
+        assert_eq!(start(idle, 900, 100), (None, 900), "a room that is due is scanned from `done`");
+        assert_eq!(start(Progress { at: Some(20), ..idle }, 900, 50), (Some(20), 500), "a running scan ends first");
     }
 }

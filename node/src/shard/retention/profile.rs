@@ -45,7 +45,7 @@ impl ShardHandle {
             self.min_retention_check(RoomId::of_profile(person), &ErasureTarget::Of(person, 0))?;
         let can_erase = self.level() >= GOVERNED_CONTENT;
         let check = move |rows: &ShardRows| {
-            let (entries, next) = scan(rows, from, i64::MAX, |entry| Ok(entry.header.actor == person))?;
+            let (entries, next) = scan(rows, from, i64::MAX, |entry| Ok(entry.author == person))?;
             let mut kept = Erasable { next: next.map(|next| ENTRY_BASE + next), ..Erasable::default() };
             let mut erasures = Vec::new();
             for entry in entries {
@@ -78,7 +78,7 @@ impl MetaShard {
             let (revision, held) = holds(rows)?;
             let mut periods = Retention::new(&rules, Some(meta), rooms)?;
             let (entries, next) = scan(rows, from, now_us.saturating_sub(periods.min_period_us()), |entry| {
-                let (author, time_us) = (entry.header.actor, entry.header.time_us);
+                let (author, time_us) = (entry.author, entry.header.time_us);
                 let is_old = time_us.saturating_add(periods.of(RoomId::of_profile(author), author, time_us)) <= now_us;
                 Ok(is_old && !entry.is_held(&held) && !entry.is_in_use(rows, now_us)?)
             })?;

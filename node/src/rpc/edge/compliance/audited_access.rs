@@ -112,8 +112,8 @@ impl<'a> PendingAccess<'a> {
         let scopes = reaches.clone();
         let page =
             replicas::read(&self.shard, move |rows| read::audit::conversation(rows, room, &scopes, &request)).await?;
-        let presence = if with_people { presence(&self.shard, room, page.head).await? } else { Presence::default() };
-        let (seq, mut later) = (page.head, Vec::<LaterReader>::new());
+        let (seq, mut later) = (page.members_seq, Vec::<LaterReader>::new());
+        let presence = if with_people { presence(&self.shard, room, seq).await? } else { Presence::default() };
         let mut next = (with_people && request.at_us != i64::MAX).then_some(seq);
         while let Some(after) = next.filter(|_| later.len() < MAX_PAGE) {
             let reaches = reaches.clone();
