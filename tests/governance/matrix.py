@@ -22,6 +22,7 @@ from cluster import FORMATS, GUEST, HOOK_HOST, TIMEOUT_SECONDS, VIRUS, Cluster, 
 from drivers import COLLEAGUE, DRIVERS, TRADER, Medium, Sample, unique
 from forget import BotOwner, withhold_room
 from identifiers import AccountNames, check_mentions
+from imports import ImportedHistory
 from indirect import IndirectContent
 from profiles import HELD_USER, Pictures
 
@@ -338,6 +339,17 @@ class Matrix:
             hits = str(self.search(name).get("hits"))
             assert name in hits and user in hits, f"{name} is not in the profile history of {user}: {hits}"
 
+    def imports(self) -> None:
+        history = ImportedHistory(self.cluster, OFFICER, APPROVER)
+        history.check_barrier(author("research", self.fields[0]))
+        assert self.is_queued(history.edit), "an imported text that a rule logs is not in the review queue"
+        self.wait_for_index()
+        assert self.search(history.text).get("hits"), "search misses an imported text"
+        history.check_exports(self.export)
+        history.check_erasure(self.export)
+        self.wait_for_index()
+        assert not self.search(history.text).get("hits"), "search finds an imported text after its erasure"
+
     def retention(self) -> None:
         """Runs last, because the rule applies to everything."""
         self.expect_searchable("retention")
@@ -367,7 +379,7 @@ class Matrix:
 
     def run(self) -> None:
         steps = self.set_up, self.write_records, self.subject_access, self.records, self.erasure, self.policy
-        for step in (*steps, self.identifiers, self.retention):
+        for step in (*steps, self.identifiers, self.imports, self.retention):
             start = time.monotonic()
             step()
             print(f"{step.__name__}: {time.monotonic() - start:.1f} s", flush=True)

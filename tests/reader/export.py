@@ -29,15 +29,17 @@ EPOCH = datetime(1970, 1, 1, tzinfo=UTC)
 VALUES = {"text": 1, "name": 2, "topic": 3, "reason": 4, "reaction": 5, "mentions": 6, "groups": 7, "all": 8, "automatic": 9, "gone": 13,
           "files": 14, "verdict": 15, "confirmed": 16, "written": 17, "reviewer": 18, "rules": 19, "through": 20,
           "origin": 24, "branch": 25, "due": 26, "call": 27, "recovered": 28, "lost_office": 29, "lost_since": 30, "picture": 31,
-          "hook": 32, "url": 33, "host": 34, "sent": 35, "withheld": 36, "also_in_room": 37, "previews": 38}
+          "hook": 32, "url": 33, "host": 34, "sent": 35, "withheld": 36, "also_in_room": 37, "previews": 38,
+          "imported": 39}
 ROLES = {"owner": 1, "member": 2, "guest": 3}
 VISIBILITIES = {"public": 1, "private": 2, "direct": 3, "group": 4}
 FIELDS = {"shard", "index", "time", "kind", "actor", "request_id", "level", "rule", "room", "seq", "person", "target_seq", "role", "visibility", "refused", "node",
-          "subject_shard", "epoch", "state", "changed_by_seq", "blackened", "content", "content_hex", "content_text", "leaf", "kind_number", "salt", "commitment"}
+          "subject_shard", "epoch", "state", "changed_by_seq", "blackened", "content", "content_hex", "content_text", "leaf", "kind_number", "salt", "commitment",
+          "imported"}
 MASKABLE_KINDS = {"message", "edit", "redaction", "scheduled", "draft", "room_created", "renamed", "topic", "branch_linked", "reaction", "reaction_ended", "removed", "erased",
                   "closed", "owner_named", "hook_added", "link_preview"}
 PROFILE_KINDS = {"account_created", "account_changed", "face_set", "emoji_added", "emoji_removed", "custom_group_created", "custom_group_renamed", "contact_asked",
-                 "notes_kept", "credential_created"}
+                 "notes_kept", "credential_created", "account_imported"}
 
 Line = dict[str, Any]
 
@@ -61,6 +63,28 @@ def content(line: Line) -> bytes:
         return bytes.fromhex(line["content_hex"])
     values = sorted((VALUES[name], text.encode()) for name, text in line.get("content", {}).items())
     return b"".join(bytes([number]) + varint(len(text)) + text for number, text in values)
+
+
+def import_mark(line: Line) -> Line | None:
+    """Derives a line's `imported` field from its hashed rule and content."""
+    if line["rule"] != unhashed.IMPORT_RULE:
+        return None
+
+    def time(value: str) -> str:
+        return (EPOCH + timedelta(microseconds=int(value))).isoformat(timespec="microseconds").replace("+00:00", "Z")
+
+    values = line.get("content", {})
+    source, number, edited, source_id, source_author = values.get("imported", "\n" * 4).split("\n")
+    mark = {
+        "claim": True,
+        "source": source,
+        "import_number": number and int(number),
+        "source_id": source_id,
+        "source_author": source_author,
+        "original_time": "written" in values and time(values["written"]),
+        "edited": edited and time(edited),
+    }
+    return {name: value for name, value in mark.items() if value}
 
 
 def header(line: Line) -> bytes:
@@ -248,6 +272,8 @@ def check_readable_fields(location: str, line: Line) -> None:
         raise VerificationError(f"{location}: the entry has additional content that was not recorded")
     if unknown := line.get("content", {}).keys() - VALUES.keys():
         raise VerificationError(f"{location}: this reader is older than the export, and does not know what {', '.join(sorted(unknown))} is")
+    if line.get("imported") != import_mark(line):
+        raise VerificationError(f"{location}: the import mark does not match the entry")
     withheld = line["kind"] in ("refused", "claimed", "slot_claimed", "deferred") and line["level"] >= 2 and line["shard"] != META
     if "commitment" in line and "blackened" not in line and line["state"] != ("withheld" if withheld else "erased"):
         raise VerificationError(f"{location}: the text is missing, but the entry is not marked as erased")
@@ -374,6 +400,8 @@ def check(folder: pathlib.Path, known: Known) -> str:
     masked = unhashed.check(folder, manifest)
     summary = f"{count} entries match the audit log, and are signed" + ("" if known.keys else " with keys that were not checked against --known")
     summary += f"; {masked} of them have masked passages, and nothing proves the rest of their texts" if masked else ""
+    claims = sum("imported" in line for shard in manifest["proved"] for _, line in lines(folder / f"{shard}.jsonl"))
+    summary += f"; {claims} of them are imported claims, which Hansard did not witness" if claims else ""
     return summary if is_complete else f"{summary}; they are a selection, not the complete audit log"
 
 

@@ -48,7 +48,13 @@ class Reader:
             return [self.read(form[:-1]) for _ in range(self.count())]
         if form.endswith("?"):
             return self.read(form[:-1]) if self.read("flag") else None
-        composites = {"node": "u64 text text text", "place": "id u64*", "message": "id count", "extent": "id* id* id* text* time time"}
+        composites = {
+            "node": "u64 text text text",
+            "place": "id u64*",
+            "message": "id count",
+            "extent": "id* id* id* text* time time",
+            "tally": "text count",
+        }
         match form:
             case "id":
                 return self.take(16).hex()
@@ -94,4 +100,9 @@ def user_text(kind: str, values: dict) -> list[str]:
         texts = [bytes.fromhex(attributes.get(number, "")).decode() for number in (1, 6, 7, 10, 19, 20, 83)]
     elif kind in ("custom_group_created", "custom_group_renamed", "emoji_added", "emoji_removed", "contact_asked"):
         texts = [values["name"], values.get("reason", "")]
+    elif kind in ("import_requested", "account_imported"):
+        texts = [f"{name}={value}" for name, value in values.items() if value is not None and name != "person"]
+    elif kind == "import_ended":
+        texts = [f"import={values['import']}", f"cancelled={str(values['cancelled']).lower()}"]
+        texts += [f"{tally}.{name}={count}" for tally in ("imported", "omitted") for name, count in values[tally]]
     return [text for text in texts if text]

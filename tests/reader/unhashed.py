@@ -15,6 +15,7 @@ from errors import VerificationError
 FROM_NOW_RULES = (25, 130)
 BRANCH_RULE = 160
 SHARED_HISTORY_RULE = 172
+IMPORT_RULE = 249
 CHANGES = {"edit": "edited", "redaction": "redacted"}
 PARTS_OF_MESSAGES = {"edit", "link_preview"}
 USER_TEXT_MARK = re.compile(r"(\A|[\n\r\v\f\x85\u2028\u2029])\| ")
@@ -83,6 +84,9 @@ def members(lines: list[dict[str, Any]], layout: int) -> dict[str, list[dict[str
         # An entry that reopens a direct message names the peer.
         peer = person if layout >= 1 else None
         joined = {"room_created": [actor, person], "joined": [actor, peer], "invited": [person]}.get(line["kind"], [])
+        # An import creates a room without a role if it cannot admit any user.
+        if line["rule"] == IMPORT_RULE and "role" not in line:
+            joined = []
         departed = {"left": actor, "removed": person}.get(line["kind"])
         for member in filter(None, joined):
             last = newest.get(member)
@@ -93,7 +97,7 @@ def members(lines: list[dict[str, Any]], layout: int) -> dict[str, list[dict[str
                 periods.append({"person": member, "role": role, "from_seq": line["seq"], "from": line["time"]})
                 if line["room"] in still_public and line["seq"] > 1 and not (line["level"] >= 3 and line["rule"] in FROM_NOW_RULES):
                     periods[-1]["reads_from_seq"] = 1
-                if layout >= 1 and line["seq"] > 1 and line["rule"] == BRANCH_RULE:
+                if layout >= 1 and line["seq"] > 1 and line["rule"] in (BRANCH_RULE, IMPORT_RULE):
                     periods[-1]["reads_from_seq"] = 1
                 if line["rule"] == SHARED_HISTORY_RULE:
                     periods[-1]["reads_from_seq"] = shared_from[line["room"]]
@@ -152,6 +156,8 @@ def check(folder: pathlib.Path, manifest: dict[str, Any]) -> int:
             text = USER_TEXT_MARK.sub(r"\1", text)
         if line is None or mail["X-Hansard-Leaf"] != line["leaf"]:
             raise VerificationError(f"{path}: it corresponds to no entry")
+        if mail["X-Hansard-Imported"] != (line["time"] if "imported" in line else None):
+            raise VerificationError(f"{path}: its import mark does not match the entry")
         content = line.get("content", {})
         if any(content.get(field, "").replace("\r\n", "\n") not in text for field in ("text", "name", "topic", "reason", "reaction", "host")):
             raise VerificationError(f"{path}: its text does not match the entry")

@@ -43,7 +43,9 @@ impl Subject {
                 self.direct.insert(room);
             }
             (Kind::RoomCreated, Some(Visibility::Group)) => {
-                self.groups.insert(room, Group { since: is_own.then_some(1), ..Group::default() });
+                // An import creates a room without a role if it cannot admit any user.
+                let is_member = is_own && (header.role.is_some() || !header.is_imported());
+                self.groups.insert(room, Group { since: is_member.then_some(1), ..Group::default() });
             }
             _ => {}
         }
@@ -56,7 +58,7 @@ impl Group {
     fn receives(&mut self, header: &Header, is_actor: bool, is_affected: bool) -> bool {
         let Some(seq) = header.seq else { return false };
         match (header.kind, self.since) {
-            (Kind::Joined, None) if is_actor => self.since = Some(seq),
+            (Kind::Joined, None) if is_actor => self.since = Some(if header.is_imported() { 1 } else { seq }),
             (Kind::Invited, None) if is_affected && !self.has_left => self.since = Some(seq),
             (Kind::Left, Some(since)) if is_actor => self.end(since..seq, true),
             (Kind::Removed, Some(since)) if is_affected => self.end(since..seq, false),

@@ -11,6 +11,7 @@ use chrono::Utc;
 use hansard_export::sums;
 use hansard_export::{Manifest, RELEASE};
 
+use super::imports::NOT_WITNESSED;
 use super::report::Report;
 use crate::exit::Failure;
 use crate::output::render;
@@ -83,7 +84,11 @@ fn text(folder: &str, manifest: &Manifest, manifest_hash: &str, report: &Report)
         false => "No trusted keys were supplied. My basis for stating that these are the cluster's keys:",
     };
     writeln!(out, "   {known}\n   {OPEN}\n")?;
-    let open: Vec<String> = report.unchecked.iter().cloned().chain(report.masked_entry_notes()).collect();
+    let mut open: Vec<String> = report.unchecked.iter().cloned().chain(report.masked_entry_notes()).collect();
+    if report.imports.claims > 0 {
+        open.push(format!("Imported entries are proved only from the time of their import. {NOT_WITNESSED}."));
+        open.extend(report.imports.notes());
+    }
     if !open.is_empty() {
         writeln!(out, "8. Limits of the verification:")?;
         open.iter().try_for_each(|what| writeln!(out, "   {what}"))?;

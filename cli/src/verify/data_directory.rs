@@ -228,6 +228,7 @@ impl ShardVerifier<'_> {
             self.add_restore_entry(&leaf);
         }
         if (window.from..window.from + window.leaves.len() as u64).contains(&leaf.header.index) {
+            self.report.imports.add(&leaf.header, &leaf.body);
             window.pending.push(leaf);
         }
         if window.pending.len() >= HASH_BATCH {

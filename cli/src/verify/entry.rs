@@ -9,6 +9,7 @@ use hansard_domain::level::COMMITMENTS_ONLY;
 use hansard_domain::meta::compliance::profile_erasure::is_profile_kind;
 use hansard_domain::record::RefusedCount;
 use hansard_domain::{Body, Commitment, Content, Envelope, Header, Kind, Refusal, Role, Salt, ShardId, Visibility};
+use hansard_export::imported::ImportMark;
 use hansard_export::line::{content_kind, content_text, role, visibility};
 use serde::de::{Error, MapAccess, Visitor};
 use serde::{Deserialize, Deserializer};
@@ -39,6 +40,7 @@ struct Line<'a> {
     /// Checked against the other lines by `export::changes`.
     #[serde(rename = "changed_by_seq")]
     _changed_by_seq: Option<u64>,
+    imported: Option<ImportMark>,
     #[serde(default)]
     blackened: Vec<String>,
     #[serde(default, deserialize_with = "values")]
@@ -156,6 +158,10 @@ pub(super) fn read(line: &[u8]) -> Result<ParsedEntry, String> {
     };
     if line.content_text.is_some_and(|texts| texts != content_text(&header, &content)) {
         return Err("`content_text` does not match the entry's content: it was changed afterwards".to_owned());
+    }
+    let claimed = header.is_imported().then(|| Content::decode(&content).ok()).flatten();
+    if line.imported != ImportMark::of(&header, claimed.as_ref()) {
+        return Err("`imported` does not match the entry: the mark was removed, added or changed".to_owned());
     }
     let body = match (line.salt, line.commitment) {
         (Some(salt), None) => Body::Kept { salt: Salt(hash("salt", salt)?), content: Envelope::clear(content) },

@@ -9,6 +9,7 @@ use hansard_evidence::{TlogProof, Verifier};
 use serde_json::json;
 
 use super::entry::{self, ParsedEntry, position_of};
+use super::imports::NOT_WITNESSED;
 use super::report::{STRICT_FAILURE, UNVERIFIED_KEYS};
 use super::trusted::TrustedState;
 use crate::exit::{Exit, Failure};
@@ -87,6 +88,9 @@ pub(super) fn verify(
         checkpoint.size,
         signers.len(),
     );
+    if header.is_imported() {
+        summary += &format!(". The entry is an imported claim, dated by its import: {NOT_WITNESSED}");
+    }
     summary.extend(unchecked.map(|what| format!(". Not checked: {what}")));
     if output == Output::Json {
         let entry: serde_json::Value = serde_json::from_str(entry_line.trim_end())?;

@@ -61,6 +61,7 @@ pub(super) fn check(folder: &Path, known: &TrustedState, until_us: Option<i64>) 
     let selection = describe_selection(&manifest);
     let mut report =
         Report { shards: manifest.shards.len(), rooms: manifest.last_seqs.len(), selection, ..Report::default() };
+    report.imports.names.clone_from(&manifest.people);
     match manifest.clone().counted(folder, &read_to) {
         Ok(counted) if counted == manifest => {}
         Ok(_) => report.findings.push("manifest.json does not match the files; request the export again".to_owned()),
@@ -141,7 +142,9 @@ impl Export<'_> {
         let (ledger, noted_us) = (&mut self.ledger, &mut self.noted_us);
         let noted: Option<RequestId> = self.manifest.noted.parse().ok().filter(|_| shard == ShardId::META);
         let (masked, may_be_masked) = (&mut self.report.masked, self.manifest.collection.is_some());
+        let imports = &mut self.report.imports;
         let mut visit = |parsed: &ParsedEntry| {
+            imports.add(&parsed.header, &parsed.body);
             if !parsed.mask_reasons.is_empty() {
                 if !may_be_masked {
                     return Err("part of the text is masked, which is allowed only in collection exports".to_owned());

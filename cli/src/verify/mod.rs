@@ -9,6 +9,7 @@ mod derived_files;
 mod entry;
 mod entry_proof;
 mod export;
+mod imports;
 pub(crate) mod keys;
 mod legacy;
 mod lines;

@@ -5,6 +5,7 @@ use std::collections::BTreeSet;
 use anyhow::Result;
 use serde_json::json;
 
+use super::imports::{Imports, NOT_WITNESSED};
 use crate::exit::{Exit, Failure};
 use crate::output::{Output, print, render};
 
@@ -31,6 +32,7 @@ pub(super) struct Report {
     pub(super) unchecked: Vec<String>,
     /// The entries that have masked passages, each with the reasons.
     pub(super) masked: Vec<String>,
+    pub(super) imports: Imports,
     /// Each shard's signed checkpoint: its origin, size and root hash.
     pub(super) checkpoints: Vec<String>,
     /// The keys that signed the checkpoints.
@@ -57,6 +59,7 @@ impl Report {
                     "passed": failure.is_none(), "summary": summary, "errors": self.findings,
                     "unchecked": self.all_unchecked(), "unverifiedKeys": self.unverified_keys, "entries": self.entries,
                     "selection": self.selection, "possibleLosses": self.losses, "details": self.details,
+                    "importedEntries": self.imports.claims, "imports": self.imports.to_json(),
                 });
                 print::line(&report.to_string())?;
             }
@@ -71,7 +74,8 @@ impl Report {
     }
 
     fn print_details(&self) -> Result<()> {
-        for line in self.details.iter().chain(&self.unchecked).chain(&self.masked_entry_notes()) {
+        let imports = self.imports.notes();
+        for line in self.details.iter().chain(&imports).chain(&self.unchecked).chain(&self.masked_entry_notes()) {
             print::line(line)?;
         }
         if self.findings.is_empty() && !self.unverified_keys.is_empty() {
@@ -127,7 +131,11 @@ impl Report {
     pub(super) fn verdict(&self) -> String {
         let Self { entries, shards, rooms, selection, until_us, masked, .. } = self;
         let until = until_us.map_or_else(String::new, |until_us| format!(", up to {}", render::utc_time(until_us)));
-        let counted = format!("{entries} entries from {rooms} rooms in {shards} shards{until}");
+        let claims = match self.imports.claims {
+            0 => String::new(),
+            count => format!(". {count} entries are imported claims: {NOT_WITNESSED}"),
+        };
+        let counted = format!("{entries} entries from {rooms} rooms in {shards} shards{until}{claims}");
         let losses: String = self.losses.iter().map(|loss| format!(". After a failover, {loss}")).collect();
         let unchecked = match self.all_unchecked().as_slice() {
             [] => String::new(),

@@ -16,6 +16,7 @@ mod error;
 mod folder;
 pub mod formats;
 pub mod held_messages;
+pub mod imported;
 pub mod line;
 mod manifest;
 mod mask_table;

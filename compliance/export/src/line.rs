@@ -15,6 +15,7 @@ use hansard_domain::tree::Hash;
 use hansard_domain::{Body, Content, ContentState, Header, Kind, Refusal, Role, ShardId, Visibility};
 use serde::Serialize;
 
+use crate::imported::ImportMark;
 use crate::masking::MaskedContent;
 
 #[derive(Serialize)]
@@ -50,6 +51,8 @@ struct Line<'a> {
     state: &'a str,
     #[serde(skip_serializing_if = "Option::is_none")]
     changed_by_seq: Option<u64>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    imported: Option<ImportMark>,
     /// The grounds on which parts of the content are masked. The commitment covers the unmasked content.
     #[serde(skip_serializing_if = "<[String]>::is_empty")]
     blackened: &'a [String],
@@ -166,6 +169,7 @@ fn write(entry: &RecordEntry, masked: Option<MaskedContent>, leaf: &Hash, out: &
             ContentState::Erased | ContentState::Expired => "erased",
         },
         changed_by_seq: (entry.changed_by > 0).then_some(entry.changed_by),
+        imported: ImportMark::of(header, content.as_ref()),
         blackened: &mask_grounds,
         content: content.iter().flat_map(|content| content.named()).collect(),
         content_hex: (content.is_none() && !bytes.is_empty()).then(|| HEXLOWER.encode(&bytes)),
@@ -205,6 +209,7 @@ pub fn content_text(header: &Header, content: &[u8]) -> Vec<String> {
             | SocialAction::AddEmoji { name, .. }
             | SocialAction::RemoveEmoji { name },
         ))) => vec![name],
+        Some(MetaAction::Account(AccountAction::Import(action))) => action.texts(),
         Some(MetaAction::Policy(PolicyAction::RequestContact { name, reason, .. })) => vec![name, reason],
         _ => Vec::new(),
     };

@@ -67,6 +67,15 @@ impl Masks {
         for (file, position) in files.iter_mut().zip(1..) {
             mask_file(file, position, passages, &mut grounds);
         }
+        if let Some(mut claim) = content.claim() {
+            for id in [&mut claim.source_id, &mut claim.source_author] {
+                // An id has a size limit that a marker with its grounds could exceed.
+                if mask_text(id, passages, &mut grounds) != *id {
+                    "[masked]".clone_into(id);
+                }
+            }
+            content.imported = Some(claim.format());
+        }
         // A picture cannot be masked in part, and may show the masked passage.
         if content.picture.take().is_some() {
             grounds.extend(passages.iter().map(|passage| passage.ground.clone()));
@@ -129,7 +138,7 @@ impl Masks {
         for entry in entries {
             let remaining =
                 self.apply(entry).map(|remaining| remaining.content).or_else(|| content_of(entry)).unwrap_or_default();
-            if texts_of(&remaining).iter().any(|text| has(text))
+            if texts_of(&remaining).into_iter().chain(source_ids(&remaining)).any(|text| has(&text))
                 && let Some((room, seq)) = entry.header.room.zip(entry.header.seq)
             {
                 places.push(format!("seq {seq} of room {room}"));
@@ -152,6 +161,12 @@ pub fn is_maskable(kind: Kind) -> bool {
 fn texts_of(content: &Content) -> Vec<String> {
     let names = content.attached().into_iter().map(|file| file.name);
     content.typed().map(str::to_owned).chain(names).filter(|text| !text.is_empty()).collect()
+}
+
+/// Returns the ids that an imported entry had in the other messenger. They may contain a user name.
+fn source_ids(content: &Content) -> Vec<String> {
+    let ids = content.claim().into_iter().flat_map(|claim| [claim.source_id, claim.source_author]);
+    ids.filter(|id| !id.is_empty()).collect()
 }
 
 /// Returns the room and seq whose masks apply: the target message for an edit or a deletion, and otherwise the entry
@@ -193,7 +208,8 @@ fn passage(row: &Row, entries: &[&RecordEntry]) -> Result<((RoomId, u64), Passag
     let extent = match (text.as_str(), file.as_str()) {
         ("", "") => Extent::All,
         (text, "") => {
-            if texts.iter().all(|within| occurrences(within, text).is_empty()) {
+            let ids: Vec<String> = versions.iter().flat_map(source_ids).collect();
+            if texts.iter().chain(&ids).all(|within| occurrences(within, text).is_empty()) {
                 let advice = "copy it exactly from an unmasked export";
                 return Err(format!("{text:?} was not found in message {seq} of room {room}: {advice}"));
             }

@@ -20,7 +20,8 @@ pub struct MembershipPeriod {
     pub to_seq: Option<u64>,
     #[serde(skip_serializing_if = "Option::is_none")]
     pub to: Option<String>,
-    /// The first seq that the user could read from before joining, in a public room, a branch or a shared history.
+    /// The first seq that the user could read from before joining, in a public or imported room, a branch or a shared
+    /// history.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub reads_from_seq: Option<u64>,
 }
@@ -49,6 +50,10 @@ pub struct Step {
 }
 
 impl Step {
+    fn is_imported(&self) -> bool {
+        self.rule == RuleId::OperatorsImport.number()
+    }
+
     /// Whether the policy hides the room's earlier messages from the user who joins with this entry.
     fn hides_earlier(&self) -> bool {
         self.level >= TWO_PERSON_RULE
@@ -78,6 +83,10 @@ impl Members {
         match step.kind.as_str() {
             "room_created" => {
                 self.is_public = step.visibility.as_deref() == Some("public");
+                // An import creates a room without a role if it cannot admit any user.
+                if role.is_none() && step.is_imported() {
+                    return;
+                }
                 self.enter(&step.actor, role.unwrap_or("owner"), step);
                 if let Some(person) = &step.person {
                     self.enter(person, role.unwrap_or("owner"), step);
@@ -141,7 +150,9 @@ impl Members {
         if step.seq > 1 && !step.hides_earlier() {
             self.unrestricted.push(self.periods.len());
         }
-        let in_branch = (step.seq > 1 && step.rule == RuleId::MembersBranch.number()).then_some(1);
+        let reads_all = step.rule == RuleId::MembersBranch.number() || step.is_imported();
+        let from_start = (step.seq > 1 && reads_all).then_some(1);
+        let shared_from = self.shared_from.filter(|_| step.rule == RuleId::ReadsSharedHistory.number());
         self.periods.push(MembershipPeriod {
             person: person.to_owned(),
             role: role.to_owned(),
@@ -149,7 +160,7 @@ impl Members {
             from: step.time.clone(),
             to_seq: None,
             to: None,
-            reads_from_seq: self.shared_from.filter(|_| step.rule == RuleId::ReadsSharedHistory.number()).or(in_branch),
+            reads_from_seq: shared_from.or(from_start),
         });
     }
 

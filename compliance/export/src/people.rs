@@ -7,6 +7,7 @@ use std::io::ErrorKind;
 use std::path::Path;
 
 use hansard_domain::meta::MetaAction;
+use hansard_domain::meta::compliance::imports::ImportAction;
 use hansard_domain::meta::identity::{AccountAction, Attribute, Attributes, CredentialKind};
 use hansard_domain::{CredentialId, PersonId, ShardId};
 use hansard_proto::v1;
@@ -139,6 +140,9 @@ impl Directory {
                 let holder = *self.subjects.entry((issuer, subject.clone())).or_insert(person);
                 self.add_alias(person, holder);
                 self.change(holder, Some(&subject), &attributes, time_us);
+            }
+            AccountAction::Import(ImportAction::AddUser { person, source_id, name, .. }) => {
+                self.change(person, Some(&source_id), &Attributes::default().with(Attribute::Name, &name), time_us);
             }
             AccountAction::ChangeAccount { person, changes, .. } => self.change(person, None, &changes, time_us),
             AccountAction::MakeCredential { id, kind: CredentialKind::Invitation, attributes, .. } => {

@@ -80,7 +80,9 @@ impl MonthTally<'_> {
         if header.kind == Kind::RoomCreated && header.visibility == Some(Visibility::Direct) {
             self.dm_members.extend(header.person.map(|person| (room, [header.actor, person])));
         }
-        if !header.kind.is_message() || !(self.month.from_us..self.month.until_us).contains(&header.time_us) {
+        // An imported message has the time of its import, which says nothing about its author's hours.
+        let is_sent = header.kind.is_message() && !header.is_imported();
+        if !is_sent || !(self.month.from_us..self.month.until_us).contains(&header.time_us) {
             return;
         }
         let Some((writer, account)) = self.directory.account(header.actor) else { return };

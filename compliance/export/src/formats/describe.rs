@@ -3,12 +3,14 @@
 use std::collections::HashMap;
 
 use data_encoding::HEXLOWER;
+use hansard_domain::import::Claim;
 use hansard_domain::{PersonId, RequestId, Verdict};
 use serde::Deserialize;
 
 use super::Entry;
 use super::deliveries::{Deliveries, Delivery};
 use super::quoting::{note, quote};
+use crate::imported::ImportMark;
 use crate::line;
 use crate::masking::is_masked;
 use crate::people::People;
@@ -29,6 +31,7 @@ struct Change {
     kind: String,
     time: String,
     actor: String,
+    imported: Option<ImportMark>,
     #[serde(default)]
     content: Reason,
 }
@@ -85,10 +88,12 @@ impl Changes {
         let Some(change) = self.later.get(&(entry.room.clone(), by)) else {
             return if by > 0 { format!("[{verb} in entry {by}]") } else { format!("[{verb}]") };
         };
-        let Change { time, actor, content, .. } = change;
+        let Change { time, actor, imported, content, .. } = change;
         let why = content.reason.as_deref().filter(|why| !why.is_empty());
         let why = why.map_or_else(String::new, |why| format!(": {why}"));
-        format!("[{verb} by {} at {}, in entry {by}{why}]", people.name(actor, time), utc(time))
+        let at = utc(imported.as_ref().and_then(|mark| mark.original_time.as_deref()).unwrap_or(time));
+        let mark = if imported.is_some() { "imported " } else { "" };
+        format!("[{verb} by {} at {at}, in {mark}entry {by}{why}]", people.name(actor, time))
     }
 }
 
@@ -102,7 +107,28 @@ pub(super) fn utc(time: &str) -> String {
 
 /// Returns when a message was written, if it was held for review and released later.
 pub(super) fn written(entry: &Entry) -> Option<String> {
-    entry.text("written").parse().ok().map(line::time)
+    entry.text("written").parse().ok().filter(|_| entry.imported.is_none()).map(line::time)
+}
+
+/// Formats an entry's time for display, and says if it is the claimed time of an imported entry.
+pub(super) fn time_label(entry: &Entry) -> String {
+    let mark = if entry.imported.is_some() { " (imported)" } else { "" };
+    utc(entry.shown_time()) + mark
+}
+
+/// Describes what an import claims about an entry. The values from the other messenger come last, each on its own line,
+/// so that they cannot affect the rest.
+fn import_notes(entry: &Entry, mark: &ImportMark) -> Vec<String> {
+    let mut text = "[imported".to_owned();
+    if let (Some(source), Some(number)) = (&mark.source, mark.import_number) {
+        text += &format!(" from {source} by import {number}");
+    }
+    text += &format!(" at {}; a claim that Hansard did not witness", utc(&entry.time));
+    text.extend(mark.original_time.as_deref().map(|time| format!("; original time {}", utc(time))));
+    text.extend(mark.edited.as_deref().map(|time| format!("; edited at {}", utc(time))));
+    let id = mark.source_id.as_ref().map(|id| format!("[source id] {id}"));
+    let author = mark.source_author.as_ref().map(|author| format!("[source author] {author}"));
+    [Some(text + "]"), id, author].into_iter().flatten().collect()
 }
 
 /// Describes an entry as readable text: the text of a message, followed by one note per line.
@@ -123,6 +149,7 @@ pub(super) fn describe_entry(entry: &Entry, people: &People, changes: &Changes) 
             notes
         }
     };
+    notes.extend(entry.imported.iter().flat_map(|mark| import_notes(entry, mark)));
     notes.extend(changes.delivery_notes(entry, people));
     let text = (entry.kind == "message" && !is_erased).then(|| quote(entry.text("text")));
     text.into_iter().chain(notes.iter().map(|line| note(line))).collect::<Vec<_>>().join("\n")
@@ -144,7 +171,7 @@ fn message_notes(entry: &Entry, people: &People, changes: &Changes) -> Vec<Strin
     }));
     notes.extend(entry.target_seq.map(|target| format!("[in reply to message {target}]")));
     notes.extend(changes.scheduled(entry).map(|by| format!("[scheduled at {}, in entry {}]", utc(&by.time), by.seq)));
-    if let Some(written) = time_field(entry, "written") {
+    if let Some(written) = written(entry).as_deref().map(utc) {
         let (reviewer, time) = (people.name(entry.text("reviewer"), &entry.time), utc(&entry.time));
         notes.push(format!("[written at {written}, held for review, and released by {reviewer} at {time}]"));
     }
@@ -221,6 +248,13 @@ fn event_note(entry: &Entry, people: &People) -> String {
             time_field(entry, "lost_since").unwrap_or_default(),
             utc(&entry.time)
         ),
+        "imported" => match Claim::parse(entry.text("imported")) {
+            Some(Claim { source, import, source_id, .. }) => {
+                format!("[began import {import} from {source}, of the export with SHA-256 {source_id}]")
+            }
+            None => "[began an import]".to_owned(),
+        },
+        "left" if entry.imported.is_some() => "[a former author, without access to the room]".to_owned(),
         "joined" => "[joined]".to_owned(),
         "left" => "[left]".to_owned(),
         "invited" => format!("[invited {}]", affected()),

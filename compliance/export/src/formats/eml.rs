@@ -43,9 +43,27 @@ const KINDS: &[&str] = &[
     "hook_rotated",
     "hook_resumed",
     "hook_removed",
+    "imported",
 ];
 
 pub(super) struct EmlWriter<'a>(pub(super) OutputContext<'a>);
+
+/// Returns the headers that mark an imported entry. `X-Hansard-Imported` gives the time of the import.
+fn import_headers(entry: &Entry) -> String {
+    let Some(mark) = &entry.imported else { return String::new() };
+    let number = mark.import_number.map(|number| number.to_string());
+    let values = [
+        ("Import-Number", &number),
+        ("Source", &mark.source),
+        ("Source-Id", &mark.source_id),
+        ("Source-Author", &mark.source_author),
+    ];
+    let mut headers = format!("X-Hansard-Imported: {}\r\n", entry.time);
+    for (name, value) in values {
+        headers.extend(value.as_deref().map(|value| format!("X-Hansard-{name}: {}\r\n", encode_header(value))));
+    }
+    headers
+}
 
 impl Writer for EmlWriter<'_> {
     fn write_entry(&mut self, room: &Room, entry: &Entry) -> Result<()> {
@@ -95,16 +113,21 @@ impl Writer for EmlWriter<'_> {
         let text = text_body(&(self.0.describe_entry(entry) + &parts.oversize_notes() + &more + &later));
         let number = self.0.numbered.of(id, *seq);
         let number = number.map_or_else(String::new, |number| format!("X-Hansard-Number: {number}\r\n"));
-        // A mail archive lists a message by its subject, and would show a draft like a sent message.
-        let subject = format!("{}{}", if entry.kind == "draft" { "[draft, never sent] " } else { "" }, room.name);
+        // A mail archive lists a message by its subject, and would show a draft or a claim like a sent message.
+        let label = match entry.kind.as_str() {
+            "draft" => "[draft, never sent] ",
+            _ if entry.imported.is_some() => "[imported] ",
+            _ => "",
+        };
+        let (subject, imported) = (format!("{label}{}", room.name), import_headers(entry));
         let mut out = self.0.open(&format!("{id}/{seq:09}.eml"), true)?;
         write!(
             out,
             "From: {from}\r\nTo: {to}\r\nDate: {date}\r\nSubject: {subject}\r\nMessage-ID: <{id}.{seq}@{host}>\r\n{reply}\
              X-Hansard-Room: {id}\r\nX-Hansard-Seq: {seq}\r\nX-Hansard-Kind: {kind}\r\nX-Hansard-State: {state}\r\nX-Hansard-Leaf: {leaf}\r\n\
-             X-Hansard-From: {actor}\r\nX-Hansard-To: {ids}\r\n{later_ids}{number}{released}MIME-Version: 1.0\r\n",
+             X-Hansard-From: {actor}\r\nX-Hansard-To: {ids}\r\n{later_ids}{number}{released}{imported}MIME-Version: 1.0\r\n",
             from = person(actor),
-            date = date(written.as_ref().unwrap_or(time)),
+            date = date(written.as_deref().unwrap_or(entry.shown_time())),
             subject = encode_header(&subject),
             kind = entry.kind,
             state = entry.state,

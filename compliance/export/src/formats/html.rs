@@ -7,7 +7,7 @@ use std::io::Write as _;
 
 use data_encoding::BASE64;
 
-use super::describe::utc;
+use super::describe::{time_label, utc};
 use super::index::Index;
 use super::{Entry, OutputContext, Room, Writer};
 use crate::error::Result;
@@ -104,7 +104,7 @@ impl Writer for HtmlWriter<'_> {
         let image = entry.picture().map_or_else(String::new, |picture| {
             format!("<img alt=\"\" src=\"data:{};base64,{}\">", picture.media_type(), BASE64.encode(&picture.data))
         });
-        let (seq, time, leaf) = (entry.seq, escaped(&utc(&entry.time)), escaped(&entry.leaf));
+        let (seq, time, leaf) = (entry.seq, escaped(&time_label(entry)), escaped(&entry.leaf));
         writeln!(
             page,
             "<article id=\"{seq}\" class=\"{class}\"><header>{seq} &middot; <time>{time}</time> &middot; <bdi>{author}</bdi></header>\

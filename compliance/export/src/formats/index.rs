@@ -7,7 +7,7 @@ use std::io::Write as _;
 
 use hansard_domain::file::files;
 
-use super::describe::utc;
+use super::describe::{time_label, utc};
 use super::html::{HEAD, escaped};
 use super::{Entry, OutputContext, Room, USER_TEXT_FIELDS, account};
 use crate::error::Result;
@@ -44,11 +44,14 @@ impl Index {
             write_message(self.messages.entry(key()).or_default(), context, entry)?;
             write_masked(self.masked.entry(key()).or_default(), context, entry)?;
         }
+        let time = entry.shown_time();
         if let Some(listed) = self.rooms.get_mut(&entry.room) {
-            (listed.entries, listed.until) = (listed.entries + 1, entry.time.clone());
+            listed.entries += 1;
+            listed.from = time.min(listed.from.as_str()).to_owned();
+            listed.until = time.max(listed.until.as_str()).to_owned();
             return Ok(false);
         }
-        let (name, from, until) = (room.last_name.clone(), entry.time.clone(), entry.time.clone());
+        let (name, from, until) = (room.last_name.clone(), time.to_owned(), time.to_owned());
         self.rooms.insert(entry.room.clone(), RoomSummary { name, entries: 1, from, until });
         Ok(true)
     }
@@ -130,7 +133,7 @@ fn write_masked(rows: &mut String, context: &OutputContext<'_>, entry: &Entry) -
     let number = context.numbered.of(room, *seq).map_or_else(|| seq.to_string(), str::to_owned);
     let name = |person: &str| escaped(&context.people.name(person, time));
     let to: Vec<String> = context.readers(entry).into_iter().map(name).collect();
-    let (number, time, grounds) = (escaped(&number), escaped(&utc(time)), escaped(&mask_grounds.join(", ")));
+    let (number, time, grounds) = (escaped(&number), escaped(&time_label(entry)), escaped(&mask_grounds.join(", ")));
     let (by, to) = (name(&entry.actor), to.join(", "));
     writeln!(
         rows,
@@ -155,6 +158,6 @@ fn write_message(rows: &mut String, context: &OutputContext<'_>, entry: &Entry) 
         rows,
         "<tr><td><a href=\"{room}.html#{seq}\">{}</a><td>{}<td><bdi>{author}</bdi><td dir=\"auto\">{excerpt}<td dir=\"auto\">{note}<td dir=\"auto\">{tags}",
         escaped(&number),
-        escaped(&utc(time)),
+        escaped(&time_label(entry)),
     )
 }

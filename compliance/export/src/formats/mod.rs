@@ -32,6 +32,7 @@ use self::room::{Room, Rooms};
 use crate::attached::Present;
 use crate::error::Result;
 use crate::folder::Folder;
+use crate::imported::ImportMark;
 use crate::members::MembershipPeriod;
 use crate::people::People;
 use crate::production::{EntryNumbers, Remark};
@@ -85,6 +86,7 @@ struct Entry {
     state: String,
     #[serde(default)]
     changed_by_seq: u64,
+    imported: Option<ImportMark>,
     /// The grounds on which parts of the entry are masked.
     #[serde(default)]
     blackened: Vec<String>,
@@ -99,6 +101,11 @@ struct Entry {
 impl Entry {
     fn text(&self, name: &str) -> &str {
         self.content.get(name).map_or("", |text| text)
+    }
+
+    /// Returns the time under which readers see the entry: the original time of an imported entry, if it is known.
+    fn shown_time(&self) -> &str {
+        self.imported.as_ref().and_then(|mark| mark.original_time.as_deref()).unwrap_or(&self.time)
     }
 
     /// Whether the entry concerns a scheduled message or a draft, and is therefore hidden from other members.

@@ -1,3 +1,4 @@
+mod imported;
 mod user_content;
 
 use std::fs;

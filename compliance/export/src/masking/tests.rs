@@ -1,5 +1,6 @@
 //! Tests of masking.
 
+use hansard_domain::import::Claim;
 use hansard_domain::{Body, ContentState, Envelope, FileId, PersonId, RequestId, Salt, ShardId};
 
 use super::*;
@@ -41,6 +42,20 @@ fn masked(content: &Content, passage: &str) -> Content {
     let message = entry(4, Kind::Message, None, content);
     let table = format!("room,seq,passage,ground\n{ROOM},4,\"{passage}\",x");
     Masks::from_csv(&table, &[&message]).unwrap().apply(&message).unwrap().content
+}
+
+#[test]
+fn masked_name_is_removed_from_an_imported_claim() {
+    let claim = Claim {
+        source: "slack".into(),
+        import: 7,
+        source_id: "1.5".into(),
+        source_author: "zoe".into(),
+        edited_us: None,
+    };
+    let content = Content { imported: Some(claim.format()), ..Content::text("lunch") };
+    assert_eq!(masked(&content, "zoe").claim(), Some(Claim { source_author: "[masked]".into(), ..claim.clone() }));
+    assert_eq!(masked(&content, "lunch").claim(), Some(claim));
 }
 
 #[test]

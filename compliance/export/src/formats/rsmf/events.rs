@@ -69,15 +69,23 @@ fn event(context: &OutputContext<'_>, entry: &Entry) -> Value {
         custom
             .push(json!({ "name": "released by", "value": context.people.name(entry.text("reviewer"), &entry.time) }));
     }
+    custom.extend(import_fields(entry, ""));
     json!({
         "id": entry.seq.to_string(),
         "type": kind,
         "participant": participant,
         "conversation": entry.room,
-        "timestamp": entry.time,
+        "timestamp": entry.shown_time(),
         "deleted": matches!(entry.state.as_str(), "redacted" | "erased"),
         "custom": custom,
     })
+}
+
+/// Returns the custom fields that mark an imported entry, with `suffix` appended to their names.
+fn import_fields(entry: &Entry, suffix: &str) -> Vec<Value> {
+    let Some(mark) = &entry.imported else { return Vec::new() };
+    let values = [("imported", entry.time.clone())].into_iter().chain(mark.values());
+    values.map(|(name, value)| json!({ "name": format!("{name}{suffix}"), "value": value })).collect()
 }
 
 /// Adds a message's edits, reactions and deletion to its event, in order.
@@ -89,8 +97,8 @@ fn add_changes(context: &OutputContext<'_>, message: &Entry, changes: &[&Entry],
         match entry.kind.as_str() {
             "edit" => {
                 let new = entry.text("text");
-                edits
-                    .push(json!({ "participant": entry.actor, "timestamp": entry.time, "previous": text, "new": new }));
+                let time = entry.shown_time();
+                edits.push(json!({ "participant": entry.actor, "timestamp": time, "previous": text, "new": new }));
                 text = new;
             }
             "reaction" if !value.is_empty() => reactions.entry(value).or_default().push(&entry.actor),
@@ -106,6 +114,7 @@ fn add_changes(context: &OutputContext<'_>, message: &Entry, changes: &[&Entry],
         if let Some(number) = context.numbered.of(&entry.room, entry.seq) {
             custom.push(json!({ "name": format!("number {of}"), "value": number }));
         }
+        custom.extend(import_fields(entry, &format!(" {of}")));
         // RSMF has no field for reasons or removed reactions, and limits the length of a reaction.
         for value in [entry.text("reaction"), entry.text("reason")].into_iter().filter(|value| !value.is_empty()) {
             custom.push(json!({ "name": format!("text {of}"), "value": value }));

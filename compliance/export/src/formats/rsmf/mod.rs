@@ -80,7 +80,10 @@ impl<'a> RsmfWriter<'a> {
             indent(&format!("{author}: {what}{}", parts.oversize_notes())) + "\n"
         };
         let text: String = day.entries.iter().map(transcript_line).collect();
-        let date_of_first = first.time.get(..10).unwrap_or_default();
+        // Imported entries are not always in the order of their original times.
+        let times = || day.entries.iter().map(|(entry, _)| entry.shown_time());
+        let (begin, end) = (times().min().unwrap_or_default(), times().max().unwrap_or_default());
+        let date_of_first = begin.get(..10).unwrap_or_default();
         let mut out = self.context.open(&format!("{room}/{date_of_first}-{:09}.rsmf", first.seq), true)?;
         write!(
             out,
@@ -92,10 +95,8 @@ impl<'a> RsmfWriter<'a> {
              Content-Transfer-Encoding: base64\r\n\r\n",
             name = encode_header(&day.room.name),
             cluster = manifest.cluster,
-            date = date(&first.time),
+            date = date(begin),
             release = manifest.release,
-            begin = first.time,
-            end = last.time,
             text = text_body(&text),
         )?;
         let mut archive = Archive::new(Base64Body::new(&mut out), Format::STORED);
@@ -136,7 +137,7 @@ impl Writer for RsmfWriter<'_> {
         let parts = Parts::of(entry, self.context.max_attachment_bytes);
         let (count, bytes) = (parts.attached.len(), parts.bytes());
         let ends = |day: &Day| {
-            let date = |entry: &Entry| entry.time.get(..10).map(str::to_owned);
+            let date = |entry: &Entry| entry.shown_time().get(..10).map(str::to_owned);
             day.entries.len() + day.files.0 >= MAX_ITEMS
                 || day.room.name != room.name
                 || day.files.1 + bytes > self.context.max_attachment_bytes
