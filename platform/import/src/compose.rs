@@ -10,7 +10,7 @@ use sha2::{Digest, Sha256};
 use crate::error::Error;
 use crate::files::Files;
 use crate::limits::{MAX_CONVERTED_BYTES, MAX_FILES, MAX_REACTION_BYTES, MAX_REACTION_KINDS};
-use crate::model::{File, ItemId, Message, Omitted, Reaction, Source};
+use crate::model::{File, ItemId, Message, Omitted, Pin, Reaction, Source};
 use crate::omission;
 use crate::post::{Origin, Post, PostedFile};
 use crate::text;
@@ -69,7 +69,11 @@ impl Composer<'_> {
                 text,
                 files: files.by_ref().take(MAX_FILES).collect(),
                 reactions: if is_first { self.reactions(post, id) } else { Vec::new() },
-                pin: (is_first && post.is_pinned).then(|| self.item_id(id, ItemKind::Pin, 0)),
+                pin: post.pin.as_ref().filter(|_| is_first).map(|pin| Pin {
+                    id: self.item_id(id, ItemKind::Pin, 0),
+                    user: pin.user.clone(),
+                    time_us: pin.time_us.map(|time_us| time_us.max(post.time_us)),
+                }),
             };
             if (self.each)(message).is_break() {
                 return Ok(ControlFlow::Break(()));

@@ -24,4 +24,6 @@ mod users;
 pub use error::{Error, Problem};
 pub use export::{Export, Options};
 pub use files::{Download, Files};
-pub use model::{Conversation, ConversationKind, File, ItemId, Message, Omission, Omitted, Reaction, Source, User};
+pub use model::{
+    Conversation, ConversationKind, File, ItemId, Message, Omission, Omitted, Pin, Reaction, Source, User,
+};

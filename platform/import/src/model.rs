@@ -85,6 +85,15 @@ pub struct Reaction {
     pub time_us: i64,
 }
 
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub struct Pin {
+    pub id: ItemId,
+    /// The id of the user who pinned the message, if the export says.
+    pub user: Option<String>,
+    /// When the message was pinned, in microseconds UTC, if the export says.
+    pub time_us: Option<i64>,
+}
+
 /// A message that fits Hansard's limits. A longer one continues in replies.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct Message {
@@ -105,8 +114,7 @@ pub struct Message {
     /// At most 10.
     pub files: Vec<File>,
     pub reactions: Vec<Reaction>,
-    /// The id of the pin, if the message is pinned.
-    pub pin: Option<ItemId>,
+    pub pin: Option<Pin>,
 }
 
 /// What an export contains but cannot be imported, by reason. A reason has lower-case letters and underscores.

@@ -23,8 +23,8 @@ pub(crate) struct Post {
     pub(crate) root: Option<Key>,
     #[serde(skip_serializing_if = "is_false")]
     pub(crate) also_in_room: bool,
-    #[serde(skip_serializing_if = "is_false")]
-    pub(crate) is_pinned: bool,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(crate) pin: Option<PostedPin>,
     /// The name under which an integration posted.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(crate) sender: Option<String>,
@@ -68,6 +68,12 @@ pub(crate) enum Origin {
 pub(crate) struct PostedReaction {
     pub(crate) user: String,
     pub(crate) short_code: String,
+    pub(crate) time_us: Option<i64>,
+}
+
+#[derive(Clone, Default, Serialize, Deserialize)]
+pub(crate) struct PostedPin {
+    pub(crate) user: Option<String>,
     pub(crate) time_us: Option<i64>,
 }
 

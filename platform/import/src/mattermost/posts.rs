@@ -10,7 +10,7 @@ use crate::container::normalise;
 use crate::error::Problem;
 use crate::export::Catalogue;
 use crate::limits::MAX_NAME_BYTES;
-use crate::post::{Origin, Post, PostedFile, PostedReaction, time_us};
+use crate::post::{Origin, Post, PostedFile, PostedPin, PostedReaction, time_us};
 use crate::spool::Key;
 use crate::{omission, text};
 
@@ -91,7 +91,7 @@ fn post(record: PostRecord, root: Option<Key>, catalogue: &mut Catalogue) -> Res
         time_us: created_us,
         edited_us: time(record.edit_at),
         root,
-        is_pinned: record.is_pinned == Some(true),
+        pin: (record.is_pinned == Some(true)).then(PostedPin::default),
         sender: text::first_line([props.override_username.as_ref().and_then(Value::as_str)], MAX_NAME_BYTES),
         attachments: if let Some(Value::Array(attachments)) = props.attachments { attachments } else { Vec::new() },
         files,

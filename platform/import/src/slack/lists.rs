@@ -3,9 +3,8 @@
 use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
 
 use hansard_slack::history;
-use serde_json::Value;
 
-use super::records::{ConversationRecord, UserRecord, time_us};
+use super::records::{ConversationRecord, UserRecord, seconds_to_us, time_us};
 use super::{Channel, Reader, References, is_day};
 use crate::container::{Container, normalise};
 use crate::error::{Error, Problem};
@@ -154,8 +153,6 @@ impl Lists<'_> {
             let labels = [record.topic, record.purpose].into_iter().filter_map(|label| label?.value);
             let mut labels: Vec<String> = labels.filter(|label| !label.trim().is_empty()).collect();
             labels.dedup();
-            let created =
-                record.created.map(|time| if let Value::String(time) = time { time } else { time.to_string() });
             conversations.push(Conversation {
                 id: id.clone(),
                 kind,
@@ -164,7 +161,7 @@ impl Lists<'_> {
                 topic: text::line(&labels.join(" · "), 2 * MAX_TOPIC_BYTES),
                 members: Vec::new(),
                 owners: record.creator.into_iter().filter_map(|id| text::id(Some(id), "creator").ok()).collect(),
-                created_us: created.as_deref().and_then(time_us),
+                created_us: record.created.and_then(seconds_to_us),
                 is_archived: record.is_archived == Some(true),
             });
             self.reader.channels.push(Channel { id: id.clone(), ..Channel::default() });
@@ -181,7 +178,11 @@ impl Lists<'_> {
             self.catalogue.users.refer(&member, None)?;
             conversation.members.push(member);
         }
-        channel.pins.extend(pins.into_iter().filter_map(|pin| time_us(&pin.id?)));
+        for pin in pins {
+            if let Some(message_us) = pin.id.as_deref().and_then(time_us) {
+                channel.pins.insert(message_us, pin.resolve(&mut self.catalogue.users)?);
+            }
+        }
         conversation.members.sort_unstable();
         conversation.members.dedup();
         let mut names = record.name.into_iter().filter(|name| !name.is_empty()).chain([id]);

@@ -19,7 +19,7 @@ use crate::error::Error;
 use crate::export::Catalogue;
 use crate::files::{Download, Files};
 use crate::model::Omitted;
-use crate::post::{Origin, PostedFile};
+use crate::post::{Origin, PostedFile, PostedPin};
 use crate::users::Users;
 
 pub(crate) use self::lists::is_export;
@@ -39,8 +39,8 @@ struct Channel {
     id: String,
     /// Each ends with a slash. A channel that workspaces share may have several.
     directories: Vec<String>,
-    /// The times of the pinned messages.
-    pins: HashSet<i64>,
+    /// The pins, by the time of their message.
+    pins: HashMap<i64, PostedPin>,
 }
 
 impl Reader {
@@ -61,7 +61,7 @@ impl Reader {
         for versions in timeline.messages() {
             let post = timeline.latest(versions, composer.omitted).map_err(|problem| container.error(problem))?;
             let Some(mut post) = post else { continue };
-            post.is_pinned |= channel.pins.contains(&post.time_us);
+            post.pin = channel.pins.get(&post.time_us).cloned().or(post.pin);
             let id = |time_us| PostId { time_us, ordinal: 0 };
             let root = post.root.map(|root| id(root.time_us));
             if composer.emit(&post, id(post.time_us), root, &names)? == ControlFlow::Break(()) {

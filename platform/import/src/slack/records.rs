@@ -5,6 +5,8 @@ use serde_json::Value;
 
 use crate::error::Problem;
 use crate::limits::MAX_NAME_BYTES;
+use crate::post::PostedPin;
+use crate::users::Users;
 use crate::{json, post, text};
 
 #[derive(Deserialize)]
@@ -69,6 +71,21 @@ pub(super) struct Label {
 pub(super) struct Pin {
     /// The `ts` of a message, or the id of a file.
     pub(super) id: Option<String>,
+    #[serde(alias = "pinned_by")]
+    user: Option<String>,
+    #[serde(alias = "pinned_ts")]
+    created: Option<Value>,
+}
+
+impl Pin {
+    /// Returns who pinned the message and when, and adds that user.
+    pub(super) fn resolve(self, users: &mut Users) -> Result<PostedPin, Problem> {
+        let user = text::id(self.user, "user").ok();
+        if let Some(user) = &user {
+            users.refer(user, None)?;
+        }
+        Ok(PostedPin { user, time_us: self.created.and_then(seconds_to_us) })
+    }
 }
 
 #[derive(Default, Deserialize)]
@@ -96,6 +113,7 @@ pub(super) struct MessageRecord {
     pub(super) comment: Option<Comment>,
     pub(super) reactions: Option<Vec<ReactionRecord>>,
     pub(super) pinned_to: Option<Vec<String>>,
+    pub(super) pinned_info: Option<Pin>,
     pub(super) edited: Option<Edit>,
     /// In a logged change, the message after it.
     pub(super) message: Option<Box<Self>>,
@@ -171,6 +189,11 @@ pub(super) struct ReactionRecord {
     pub(super) name: Option<String>,
     pub(super) users: Option<Vec<String>>,
     pub(super) count: Option<u64>,
+}
+
+/// Converts a time in seconds, which is a number or a string.
+pub(super) fn seconds_to_us(time: Value) -> Option<i64> {
+    time_us(&if let Value::String(time) = time { time } else { time.to_string() })
 }
 
 /// Converts a `ts`, which is seconds with up to six decimals. A float would lose the last of them.

@@ -230,6 +230,8 @@ impl Loader<'_> {
             }
         }
         let files = record.files.unwrap_or_else(|| vec![record.file]).into_iter().flatten();
+        let is_pinned = record.pinned_to.is_some_and(|channels| channels.contains(&self.channel.id));
+        let pin = record.pinned_info.filter(|_| is_pinned).map(|pin| pin.resolve(self.users)).transpose()?;
         let root_us = record.thread_ts.as_deref().and_then(time_us).filter(|root_us| *root_us < own_us);
         Ok(Post {
             author,
@@ -238,7 +240,7 @@ impl Loader<'_> {
             edited_us: record.edited.and_then(|edit| time_us(&edit.ts?)),
             root: root_us.map(|root_us| Key::without_post(root_us, MESSAGE)),
             also_in_room: matches!(subtype, "thread_broadcast" | "reply_broadcast"),
-            is_pinned: record.pinned_to.is_some_and(|channels| channels.contains(&self.channel.id)),
+            pin: is_pinned.then(|| pin.unwrap_or_default()),
             sender,
             blocks: record.blocks,
             attachments,

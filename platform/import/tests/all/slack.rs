@@ -18,7 +18,10 @@ fn ids_never_change_between_releases() {
     let message = &contents.messages[0][0];
     assert_eq!((message.time_us, message.source_id.as_str()), (1_700_000_000_000_100, "1700000000.000100"));
     assert_eq!(u128::from_be_bytes(message.id), 0x0006_0a24_181e_4064_1000_0000_0000_0000);
-    assert_eq!(message.pin.map(u128::from_be_bytes), Some(0x0006_0a24_181e_4064_1200_0000_0000_0000));
+    assert_eq!(
+        message.pin.as_ref().map(|pin| u128::from_be_bytes(pin.id)),
+        Some(0x0006_0a24_181e_4064_1200_0000_0000_0000)
+    );
     assert_eq!(u128::from_be_bytes(message.reactions[0].id), 0x0006_0a24_181e_4064_1178_7dd5_8411_771c);
 }
 
@@ -141,12 +144,18 @@ fn reactions_become_the_clients_emoji() {
 }
 
 #[test]
-fn pins_come_from_the_channel_or_the_message() {
+fn pins_have_the_user_and_time_that_the_export_gives() {
     let pinned_to = |seconds, channel| message(seconds, "a", json!({ "pinned_to": [channel] }));
-    let contents = Fixture::slack(json!([plain(1, "a"), pinned_to(2, "C1"), pinned_to(3, "C2")]))
-        .json("channels.json", json!([{ "id": "C1", "name": "launch", "pins": [{ "id": ts(1) }, { "id": "F1" }] }]))
-        .read();
-    assert_eq!(contents.messages[0].iter().map(|each| each.pin.is_some()).collect::<Vec<_>>(), [true, true, false]);
+    let info = json!({ "pinned_to": ["C1"], "pinned_info": { "pinned_by": "U2", "pinned_ts": 1_700_000_060 } });
+    let pins = json!([{ "id": ts(1), "user": "U9", "created": 1_700_000_050 }, { "id": "F1" }]);
+    let contents =
+        Fixture::slack(json!([pinned_to(1, "C1"), message(2, "a", info), pinned_to(3, "C1"), pinned_to(4, "C2")]))
+            .json("channels.json", json!([{ "id": "C1", "name": "launch", "pins": pins }]))
+            .read();
+    let pins = contents.messages[0].iter().map(|each| each.pin.as_ref().map(|pin| (pin.user.as_deref(), pin.time_us)));
+    let by = |user, seconds: i64| Some((Some(user), Some((1_700_000_000 + seconds) * 1_000_000)));
+    assert_eq!(pins.collect::<Vec<_>>(), [by("U9", 50), by("U2", 60), Some((None, None)), None]);
+    assert!(contents.export.users().iter().any(|user| user.id == "U9"));
 }
 
 #[test]

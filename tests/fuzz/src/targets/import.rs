@@ -161,7 +161,12 @@ fn check_conversation(conversation: &Conversation, messages: &[Message]) -> Resu
             && message.thread.is_none_or(|root| root < message.id);
         require(is_valid, || format!("{message:?} is invalid"))?;
         check_printable(&message.text.replace(['\n', '\t'], " "))?;
-        let mut items = message.reactions.iter().map(|reaction| reaction.id).chain([message.id]).chain(message.pin);
+        let mut items = message
+            .reactions
+            .iter()
+            .map(|reaction| reaction.id)
+            .chain([message.id])
+            .chain(message.pin.as_ref().map(|pin| pin.id));
         require(items.all(|id| ids.insert(id)), || format!("{message:?} repeats an id"))?;
     }
     Ok(())
