@@ -7,6 +7,7 @@ use hansard_client::v1::{EndImportRequest, Import, ImportManifest, ImportState};
 use super::args::ExportArgs;
 use super::check::missing_files_warning;
 use super::mapping::{self, Mapping};
+use super::review::Review;
 use super::survey::{self, Survey};
 use crate::connect::{ConnectArgs, RetryArgs};
 use crate::exit::Failure;
@@ -27,7 +28,7 @@ pub(super) fn manifest(args: &ExportArgs, survey: &Survey, mapping: &Mapping) ->
         workspace: survey.workspace.clone(),
         file_name: file_name.trim().to_owned(),
         sha256: survey.sha256.clone(),
-        mapping_sha256: mapping.sha256(),
+        mapping_sha256: mapping.sha256(survey),
         matched_users: mapping.matched(),
         unmatched_users: mapping.placeholders().count() as u64,
         rooms: survey.rooms.len() as u64,
@@ -58,8 +59,8 @@ fn mismatch(import: &Import, wanted: &ImportManifest, operator: &str) -> Option<
         Some(format!("it is for the workspace {:?}; pass the same --workspace", approved.workspace))
     } else if approved.mapping_sha256 != wanted.mapping_sha256 {
         Some(format!(
-            "it has another mapping of users to accounts ({} matched then, {} now), because --map differs or accounts \
-             have changed",
+            "it has another mapping of users to accounts ({} matched then, {} now), because --map or --private \
+             differs, or accounts have changed",
             approved.matched_users, wanted.matched_users
         ))
     } else if approved.files != wanted.files {
@@ -120,7 +121,8 @@ pub(super) async fn request(options: &ConnectArgs, args: &ExportArgs, retry: &Re
     // This fails early for a user who may not import, before the export is read.
     let imports = all(&client).await?;
     let (_, survey) = survey::read(args, Vec::new()).await?;
-    let wanted = manifest(args, &survey, &Mapping::fetch(&client, &survey, &overrides).await?);
+    let mapping = Mapping::fetch(&client, &survey, &overrides).await?;
+    let wanted = manifest(args, &survey, &mapping);
     let operator = client.person();
     let open =
         of_file(&imports, &wanted).into_iter().find(|it| is_open(it) && mismatch(it, &wanted, &operator).is_none());
@@ -129,6 +131,7 @@ pub(super) async fn request(options: &ConnectArgs, args: &ExportArgs, retry: &Re
         None => retry.with(client.clone()).request_import(wanted).await?,
     };
     show(&client, options.output, std::slice::from_ref(&import)).await?;
+    Review::new(&survey, &mapping).match_lines().iter().for_each(|line| eprintln!("{line}"));
     if let Some(warning) = missing_files_warning(&survey, args) {
         eprintln!("warning: {warning}");
     }

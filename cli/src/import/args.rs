@@ -72,6 +72,9 @@ pub(super) struct ExportArgs {
     /// overrides matching by e-mail address. An empty value leaves the user unmatched.
     #[arg(long, value_name = "FILE")]
     pub(super) map: Option<PathBuf>,
+    /// Import public channels as private rooms, which only their members can read.
+    #[arg(long)]
+    pub(super) private: bool,
     /// A name for the installation that made the export. Exports with the same name fill the same rooms [default:
     /// Slack's team id, or `mattermost`].
     #[arg(long, value_name = "NAME")]
@@ -100,6 +103,9 @@ impl ExportArgs {
             if let Some(value) = value {
                 line += &format!(" {flag} {}", shell_word(&value));
             }
+        }
+        if self.private {
+            line += " --private";
         }
         line
     }

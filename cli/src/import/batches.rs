@@ -117,8 +117,12 @@ impl<'a> Batcher<'a> {
             let time_us = if reaction.time_us > now_us { time_us } else { reaction.time_us };
             followers.push(ImportItem { time_us, text: reaction.emoji, ..item });
         }
-        if let Some(pin) = &message.pin {
-            followers.push(self.item(ImportItemKind::Pin, pin, message.author.clone(), message.source_id.clone()));
+        if let Some(pin) = message.pin {
+            // Clients name the user who pinned only if the pin has a time, so the author never passes for that user.
+            let time_us = pin.time_us.filter(|time_us| pin.user.is_some() && (1..=now_us).contains(time_us));
+            let user = pin.user.unwrap_or_else(|| message.author.clone());
+            let item = self.item(ImportItemKind::Pin, &pin.id, user, message.source_id.clone());
+            followers.push(ImportItem { time_us: time_us.unwrap_or(0), ..item });
         }
         let mut item = self.item(ImportItemKind::Message, &message.id, message.author, message.source_id);
         if self.has_new_author {
@@ -172,7 +176,7 @@ impl<'a> Batcher<'a> {
 mod tests {
     use hansard_client::Message as _;
     use hansard_client::v1::{ImportItemsRequest, Role};
-    use hansard_import::Reaction;
+    use hansard_import::{Pin, Reaction};
 
     use super::super::rooms::Account;
     use super::*;
@@ -198,7 +202,7 @@ mod tests {
                 text: "t".repeat(if number < 10 { 16_384 } else { 128 }),
                 files: Vec::new(),
                 reactions: vec![reaction],
-                pin: Some(id(3 * number + 2)),
+                pin: Some(Pin { id: id(3 * number + 2), user: Some(author.clone()), time_us: Some(time_us) }),
             });
         }
         batcher.finish();

@@ -13,6 +13,7 @@ use super::mapping::{self, Mapping, Participant};
 use super::progress;
 use super::report::{self, LeftOut};
 use super::retention::RetentionRules;
+use super::review::Review;
 use super::survey::{self, Contents, MISSING_FILES, Survey};
 use crate::connect::ConnectArgs;
 use crate::exit::Failure;
@@ -21,7 +22,7 @@ use crate::output::{Output, render};
 use crate::pages;
 
 /// The rates for the estimate, with the importer and `hansard dev` on the same two cores.
-const ITEMS_PER_SECOND: u64 = 5_000;
+const ITEMS_PER_SECOND: u64 = 10_000;
 const ROOMS_PER_SECOND: u64 = 20;
 const FILES_PER_SECOND: u64 = 20;
 const FILE_BYTES_PER_SECOND: u64 = 20 << 20;
@@ -40,6 +41,8 @@ struct Findings<'a> {
     mapping_sha256: Option<String>,
     matched_users: Option<Vec<UserFinding<'a>>>,
     unmatched_users: Option<Vec<UserFinding<'a>>>,
+    #[serde(flatten)]
+    review: Option<Review>,
     left_out: Vec<LeftOut>,
     existing_names: Option<Vec<&'a str>>,
     erased_by_retention: Option<u64>,
@@ -100,9 +103,10 @@ pub(super) async fn run(options: &ConnectArgs, args: &CheckArgs) -> Result<()> {
         contents: &survey.contents,
         first: survey.span_us.map(|(first_us, _)| time(first_us)),
         last: survey.span_us.map(|(_, last_us)| time(last_us)),
-        mapping_sha256: mapping.as_ref().map(Mapping::sha256),
+        mapping_sha256: mapping.as_ref().map(|mapping| mapping.sha256(&survey)),
         matched_users: mapping.as_ref().map(|mapping| users(&survey, mapping, true)),
         unmatched_users: mapping.as_ref().map(|mapping| users(&survey, mapping, false)),
+        review: mapping.as_ref().map(|mapping| Review::new(&survey, mapping)),
         left_out: report::left_out(&survey.omitted),
         existing_names,
         erased_by_retention: rules.zip(mapping.as_ref()).map(|(rules, mapping)| rules.expired(&survey, mapping)),
@@ -117,7 +121,7 @@ pub(super) async fn run(options: &ConnectArgs, args: &CheckArgs) -> Result<()> {
 
 /// Returns the matched or the unmatched users, those with the most messages first.
 fn users<'a>(survey: &Survey, mapping: &'a Mapping, matched: bool) -> Vec<UserFinding<'a>> {
-    let finding = |Participant { user, account, is_in_history }: &'a Participant| UserFinding {
+    let finding = |Participant { user, account, is_in_history, .. }: &'a Participant| UserFinding {
         id: &user.id,
         name: &user.name,
         email: user.email.as_deref(),
@@ -170,17 +174,30 @@ impl Findings<'_> {
         for (label, value) in self.summary(survey) {
             print::line(&format!("{label:<11}{}", render::printable(&value)))?;
         }
+        if let Some(lines) = self.review.as_ref().map(Review::match_lines).filter(|lines| !lines.is_empty()) {
+            print::line(&format!("\n{}", lines.join("\n")))?;
+        }
         let unmatched = self.unmatched_users.as_deref().unwrap_or_default();
         let rows = unmatched.iter().map(|user| {
             let (email, reason) = (user.email.unwrap_or_default(), user.reason.unwrap_or_default());
             [user.id, user.name, email, &user.messages.to_string(), reason].map(str::to_owned).to_vec()
         });
         report::print_section("Unmatched users", &["id", "name", "e-mail", "messages", "reason"], rows.collect())?;
+        if let Some(review) = &self.review {
+            report::print_rooms_without_members(&review.rooms_without_members)?;
+        }
         report::print_left_out(&self.left_out)?;
         let rows = self.existing_names.iter().flatten().map(|name| vec![(*name).to_owned()]);
         report::print_section("Channels whose name is already in use", &["name"], rows.collect())?;
 
         let mut notes = Vec::new();
+        if self.contents.public_channels > 0 {
+            notes.push(
+                "Every employee can join the public rooms and read their history. To import them as private rooms \
+                 instead, pass --private."
+                    .to_owned(),
+            );
+        }
         if !unmatched.is_empty() {
             notes.push(
                 "Create the accounts of unmatched users before the import, or assign accounts with --map. History is \

@@ -26,6 +26,8 @@ pub(super) struct Participant {
     pub(super) user: User,
     /// The user's account, or the reason why there is none.
     pub(super) account: Result<Person, &'static str>,
+    /// Whether `--map` has chosen another account than the e-mail address would.
+    pub(super) is_overridden: bool,
     /// Whether the history refers to the user. Otherwise, the user is only a member of channels.
     pub(super) is_in_history: bool,
 }
@@ -49,7 +51,9 @@ impl Mapping {
         let accounts = pages::all(async |size, token| {
             client.people(size, token).await.map(|page| (page.people, page.next_page_token))
         });
-        let matched = match_users(&survey.users, &accounts.await?, overrides)?;
+        let accounts = accounts.await?;
+        let matched = match_users(&survey.users, &accounts, overrides)?;
+        let by_address = match_users(&survey.users, &accounts, &Overrides::new())?;
         let mut in_history: HashSet<&String> = survey.authors.keys().collect();
         let mut members: HashSet<&String> = HashSet::new();
         for room in &survey.rooms {
@@ -57,11 +61,13 @@ impl Mapping {
             let users = if is_direct { &mut in_history } else { &mut members };
             users.extend(&room.conversation.members);
         }
-        let participants = survey.users.iter().zip(matched).filter_map(|(user, account)| {
-            let is_in_history = in_history.contains(&user.id);
-            let takes_part = is_in_history || members.contains(&user.id);
-            takes_part.then(|| Participant { user: user.clone(), account, is_in_history })
-        });
+        let participants =
+            survey.users.iter().zip(matched).zip(by_address).filter_map(|((user, account), by_address)| {
+                let is_overridden = account != by_address;
+                let is_in_history = in_history.contains(&user.id);
+                let takes_part = is_in_history || members.contains(&user.id);
+                takes_part.then(|| Participant { user: user.clone(), account, is_overridden, is_in_history })
+            });
         Ok(Self(participants.collect()))
     }
 
@@ -74,10 +80,11 @@ impl Mapping {
         self.0.iter().filter(|it| it.account.is_err() && it.is_in_history).map(|participant| &participant.user)
     }
 
-    /// Returns the hash that the second operator approves, in hexadecimal. It covers only ids, so renaming an account
-    /// does not change it.
-    pub(super) fn sha256(&self) -> String {
+    /// Returns the hash that the second operator approves, in hexadecimal. It covers `--private`, and only ids, so
+    /// renaming an account does not change it.
+    pub(super) fn sha256(&self, survey: &Survey) -> String {
         let mut hash = digest::Context::new(&digest::SHA256);
+        hash.update(&[u8::from(survey.is_private)]);
         for participant in &self.0 {
             let account = participant.account.as_ref().map_or("", |account| account.id.as_str());
             for field in [participant.user.id.as_str(), account] {
@@ -110,7 +117,7 @@ impl Mapping {
 }
 
 /// Returns the most specific name of an account.
-fn account_name(account: &Person) -> &str {
+pub(super) fn account_name(account: &Person) -> &str {
     let names = [&account.email, &account.user_name, &account.subject];
     names.into_iter().find(|name| !name.is_empty()).unwrap_or(&account.id)
 }
@@ -233,7 +240,8 @@ mod tests {
     fn written_map_reads_back_with_any_id() {
         let (directory, id) = (tempfile::tempdir().unwrap(), "a.b \"c\"\n\u{7f}#");
         let user = User { name: "x\n\"U2\" = \"b\"".into(), ..user(id, None) };
-        let mapping = Mapping(vec![Participant { user, account: Ok(account("a", "")), is_in_history: true }]);
+        let account = Ok(account("a", ""));
+        let mapping = Mapping(vec![Participant { user, account, is_overridden: false, is_in_history: true }]);
         let path = directory.path().join("map.toml");
         mapping.write(&path).unwrap();
         assert_eq!(read_overrides(Some(&path)).unwrap(), Overrides::from([(id.to_owned(), "a".to_owned())]));

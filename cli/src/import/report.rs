@@ -46,6 +46,11 @@ pub(super) fn print_left_out(left_out: &[LeftOut]) -> Result<()> {
     print_section("Left out", &["count", "what", "examples"], rows.collect())
 }
 
+pub(super) fn print_rooms_without_members(names: &[String]) -> Result<()> {
+    let heading = "Private rooms and direct messages that only auditors can open, because no member can sign in";
+    print_section(heading, &["name"], names.iter().map(|name| vec![name.clone()]).collect())
+}
+
 /// Prints a table below a heading, unless it has no rows.
 pub(super) fn print_section(heading: &str, columns: &[&str], rows: Vec<Vec<String>>) -> Result<()> {
     if rows.is_empty() {
@@ -107,6 +112,7 @@ pub(super) struct Report {
     pub(super) reactions: Outcomes,
     pub(super) pins: Outcomes,
     pub(super) files: Outcomes,
+    pub(super) rooms_without_members: Vec<String>,
     pub(super) left_out: Vec<LeftOut>,
     #[serde(serialize_with = "with_counts")]
     pub(super) refused: BTreeMap<Refused, u64>,
@@ -150,6 +156,7 @@ impl Report {
             [kind.to_owned()].into_iter().chain(counts).collect::<Vec<_>>()
         });
         render::table(&["", "added", "already present", "edited", "refused"], rows)?;
+        print_rooms_without_members(&self.rooms_without_members)?;
         print_left_out(&self.left_out)?;
         let rows = self.refused.iter().map(|(refused, count)| {
             vec![refused.room.clone(), refused.kind.to_owned(), count.to_string(), explain(&refused.reason)]

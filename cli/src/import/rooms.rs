@@ -83,7 +83,9 @@ fn owners<'a>(room: &Activity, accounts: &'a Accounts, members: &BTreeMap<&str, 
 
 /// Returns the user under whose name a room is archived, because exports do not say who did it.
 pub(super) fn archiver(request: &ImportRoomRequest) -> Option<&str> {
-    let member = request.members.iter().min_by_key(|member| (member.silent, member.role() != Role::Owner));
+    // A room has an owner unless all members but its guests are deactivated.
+    let preference = [Role::Owner, Role::Guest, Role::Member, Role::Unspecified];
+    let member = preference.iter().find_map(|role| request.members.iter().find(|member| member.role() == *role));
     member.map(|member| member.person.as_str())
 }
 
@@ -135,6 +137,7 @@ mod tests {
 
     #[test]
     fn member_replaces_an_owner_who_has_no_account() {
+        assert_eq!(archiver(&plan(ConversationKind::Public, "xa", "x", "x")), Some("a"));
         let room = plan(ConversationKind::Public, "xgba", "x", "");
         assert_eq!(roles(&room), [("b", Role::Owner), ("a", Role::Member), ("g", Role::Guest)]);
     }

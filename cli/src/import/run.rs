@@ -15,6 +15,7 @@ use super::args::RunArgs;
 use super::batches::Reader;
 use super::mapping::{self, Mapping};
 use super::report::{self, Report};
+use super::review::Review;
 use super::rooms::{Account, Accounts};
 use super::send::{self, Importer};
 use super::survey::{self, Survey};
@@ -50,7 +51,8 @@ pub(super) async fn run(options: &ConnectArgs, args: &RunArgs) -> Result<()> {
     }
 
     let left_out = report::left_out(&survey.omitted);
-    let report = RefCell::new(Report { import: import.number, left_out, ..Report::default() });
+    let rooms_without_members = Review::new(&survey, &mapping).rooms_without_members;
+    let report = RefCell::new(Report { import: import.number, rooms_without_members, left_out, ..Report::default() });
     // Unlike the servers, this does not handle SIGHUP, so that it keeps running under nohup.
     let (mut interrupt, mut terminate) = (signal(SignalKind::interrupt())?, signal(SignalKind::terminate())?);
     let work = async {

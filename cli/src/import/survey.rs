@@ -5,7 +5,7 @@ use std::ops::ControlFlow;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering::Relaxed};
 
-use anyhow::{Result, anyhow};
+use anyhow::{Result, anyhow, bail};
 use data_encoding::HEXLOWER;
 use hansard_import::{Conversation, ConversationKind, Export, Files, Message, Omitted, Options, User};
 use prost_types::Timestamp;
@@ -50,7 +50,7 @@ pub(super) struct Activity {
     /// The conversation's position in the export.
     pub(super) index: usize,
     pub(super) conversation: Conversation,
-    /// The users who have written or reacted.
+    /// The users who have written, reacted or pinned.
     pub(super) authors: BTreeSet<String>,
     /// The time of the newest message, in microseconds UTC.
     pub(super) last_us: Option<i64>,
@@ -95,12 +95,14 @@ pub(super) struct Survey {
     /// In hexadecimal.
     pub(super) sha256: String,
     pub(super) filter: Filter,
+    /// Whether public channels become private rooms.
+    pub(super) is_private: bool,
     pub(super) contents: Contents,
     /// The times of the oldest and the newest message, in microseconds UTC.
     pub(super) span_us: Option<(i64, i64)>,
     pub(super) rooms: Vec<Activity>,
     pub(super) users: Vec<User>,
-    /// The users who have written or reacted, by id.
+    /// The users who have written, reacted or pinned, by id.
     pub(super) authors: HashMap<String, Authorship>,
     pub(super) omitted: Omitted,
 }
@@ -116,13 +118,16 @@ pub(super) fn timestamp(time_us: i64) -> Timestamp {
 
 /// Opens and reads an export. `cutoffs_us` are the times for [`Authorship::older`].
 pub(super) async fn read(args: &ExportArgs, cutoffs_us: Vec<i64>) -> Result<(Export, Survey)> {
+    if let Some(directory) = args.files.as_ref().filter(|directory| !directory.is_dir()) {
+        bail!("{} is not a directory (--files); `hansard import fetch` creates it", directory.display());
+    }
     let position = Arc::new((AtomicU64::new(0), AtomicU64::new(0)));
     let (args, shared) = (args.clone(), position.clone());
     let reading = tokio::task::spawn_blocking(move || -> Result<(Export, Survey), hansard_import::Error> {
         let options = Options { files_dir: args.files.clone(), workspace: args.workspace.clone() };
         let mut export = Export::open(args.path(), &options)?;
         let filter = Filter { now_us: chrono::Utc::now().timestamp_micros(), max_file_bytes: args.max_file_bytes };
-        let (mut survey, mut files) = (Survey::new(&export, filter), export.files()?);
+        let (mut survey, mut files) = (Survey::new(&export, filter, args.private), export.files()?);
         shared.1.store(export.conversations().len() as u64, Relaxed);
         for index in 0..export.conversations().len() {
             survey.read_conversation(&mut export, &mut files, index, &cutoffs_us)?;
@@ -136,12 +141,13 @@ pub(super) async fn read(args: &ExportArgs, cutoffs_us: Vec<i64>) -> Result<(Exp
 }
 
 impl Survey {
-    fn new(export: &Export, filter: Filter) -> Self {
+    fn new(export: &Export, filter: Filter, is_private: bool) -> Self {
         Self {
             source: export.source().name(),
             workspace: export.workspace().to_owned(),
             sha256: HEXLOWER.encode(&export.sha256()),
             filter,
+            is_private,
             contents: Contents::default(),
             span_us: None,
             rooms: Vec::new(),
@@ -158,7 +164,10 @@ impl Survey {
         index: usize,
         cutoffs_us: &[i64],
     ) -> Result<(), hansard_import::Error> {
-        let conversation = export.conversations()[index].clone();
+        let mut conversation = export.conversations()[index].clone();
+        if self.is_private && conversation.kind == ConversationKind::Public {
+            conversation.kind = ConversationKind::Private;
+        }
         let mut room = Activity { index, conversation, authors: BTreeSet::new(), last_us: None };
         let (mut omitted, mut damaged) = (Omitted::default(), None);
         export.read(index, &mut omitted, &mut |mut message: Message| {
@@ -201,7 +210,8 @@ impl Survey {
         let (first_us, last_us) = self.span_us.unwrap_or((time_us, time_us));
         self.span_us = Some((first_us.min(time_us), last_us.max(time_us)));
         room.last_us = room.last_us.max(Some(time_us));
-        for user in message.reactions.iter().map(|reaction| &reaction.user).chain([&message.author]) {
+        let pinned_by = message.pin.as_ref().and_then(|pin| pin.user.as_ref());
+        for user in message.reactions.iter().map(|reaction| &reaction.user).chain(pinned_by).chain([&message.author]) {
             if !room.authors.contains(user) {
                 room.authors.insert(user.clone());
                 let unwritten = || Authorship { messages: 0, older: vec![0; cutoffs_us.len()] };

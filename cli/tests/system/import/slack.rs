@@ -162,6 +162,7 @@ async fn only_an_intact_and_approved_export_is_imported() {
     assert!(as_second_operator(&cluster, &["operator", "approve", &number]).status.success());
     let other = as_second_operator(&cluster, &["import", &path]);
     assert!(String::from_utf8_lossy(&other.stderr).contains("only that operator"), "{other:?}");
+    assert!(refused("alice", &[&path, "--private"]).contains("--private differs"));
     assert!(refused("alice", &[&path, "--files", &export.beside("files")]).contains("same --files"));
 
     // A new account changes the mapping, which a saved map prevents.
@@ -183,6 +184,17 @@ async fn only_an_intact_and_approved_export_is_imported() {
     assert!(joined_rooms(&ann).await.is_empty());
     assert!(ann.list_rooms(RoomFilter::Public, 100, "").await.unwrap().rooms.is_empty());
 
+    // The check names every match that a map has made, and the rooms that no user could open.
+    std::fs::write(&map, "UANN = \"\"\nUBOB = \"bob\"\nUCARL = \"bob\"\n").unwrap();
+    let checked = cluster.run("alice", 0, &["import", "check", &archive, "--map", &map]);
+    assert!(checked.contains("UCARL (carl of Slack, ") && !checked.contains("UBOB (bob"), "{checked}");
+    assert!(checked.contains("several users are matched to bob@example.com: UBOB, UCARL"), "{checked}");
+    let checked = import_json(&cluster, &["check", &archive, "--map", &map]);
+    assert_eq!(checked["roomsWithoutMembers"], json!(["board"]), "{checked}");
+
+    import(&cluster, &[&archive, "--private"]);
+    assert_eq!(room_named(&ann, "ops").await.visibility(), Visibility::Private);
+
     ann.create_room("OPS", "", Visibility::Public).await.unwrap();
     run_and_approve(&cluster, &["audit", "retention", "set", "30d"]);
     let checked = import_json(&cluster, &["check", &archive]);
@@ -199,6 +211,9 @@ fn check_works_without_a_cluster_and_names_a_damaged_archive() {
     let checked = backup::run(hansard().args(["import", "check", &archive])).unwrap();
     assert!(checked.contains("1 public, 1 private, 2 direct") && checked.contains("Not checked: users"), "{checked}");
     assert!(!checked.contains('\u{1b}') && !checked.contains(LINK_TOKEN), "{checked}");
+
+    let absent = ["import", "check", &archive, "--files", &export.beside("absent")];
+    assert!(failure(hansard().args(absent), 1).contains("is not a directory"));
 
     let content = std::fs::read(&archive).unwrap();
     std::fs::write(&archive, &content[..content.len() / 2]).unwrap();
