@@ -155,15 +155,18 @@ impl Reader<'_> {
     /// Replaces the text of each edited message with its latest version.
     async fn apply_edits(&mut self, events: &mut [Event]) -> anyhow::Result<()> {
         let edits = events.iter().filter(|event| event.kind == "edit");
-        let mut texts: HashMap<u64, String> = edits.map(|edit| (edit.seq, edit.text.clone())).collect();
+        let mut edits: HashMap<u64, Event> = edits.map(|edit| (edit.seq, edit.clone())).collect();
         for message in events.iter_mut().filter(|event| event.changed_by_seq > 0 && !event.text.is_empty()) {
             let edit_seq = message.changed_by_seq;
-            if !texts.contains_key(&edit_seq) {
+            if !edits.contains_key(&edit_seq) {
                 let page = self.page(1, edit_seq - 1, 0).await?;
-                texts.extend(page.events.into_iter().map(|edit| (edit.seq, edit.text)));
+                edits.extend(page.events.into_iter().map(|edit| (edit.seq, edit)));
             }
-            if let Some(text) = texts.get(&edit_seq) {
-                message.text.clone_from(text);
+            if let Some(edit) = edits.get(&edit_seq) {
+                message.text.clone_from(&edit.text);
+                if edit.imported.is_some() {
+                    message.imported.clone_from(&edit.imported);
+                }
             }
         }
         Ok(())

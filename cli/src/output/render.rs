@@ -103,8 +103,17 @@ pub(crate) fn event_at(event: &Event, time: fn(i64) -> String, sender: &str, per
     };
     let lost_since = event.lost_since.map_or_else(String::new, |at| time(at.seconds));
     let due = event.due.map_or_else(String::new, |at| time(at.seconds));
-    let time = event.original_time().map_or_else(String::new, |at| time(at.seconds));
-    let sender = bold(&printable(sender));
+    let mut time = event.original_time().map_or_else(String::new, |at| time(at.seconds));
+    if event.written.is_none() && event.imported.is_some() && event.kind != "imported" {
+        // The time of the import would be mistaken for the original time.
+        time = format!("{:1$}", "(time unknown)", time.len());
+    }
+    // These entries need an actor, but exports do not name one.
+    let is_stand_in = match event.kind.as_str() {
+        "pinned" => event.written.is_none(),
+        kind => matches!(kind, "room_created" | "archived"),
+    };
+    let sender = bold(&printable(if is_stand_in && event.imported.is_some() { "(unknown)" } else { sender }));
     let reason_suffix = if event.reason.is_empty() { String::new() } else { format!(": {}", event.reason) };
     let files = event.files.iter().fold(String::new(), |all, attachment| all + " [" + &file(attachment) + "]");
     let description = match event.kind.as_str() {
@@ -352,6 +361,10 @@ mod tests {
         };
         assert_eq!(line("message", at(5), &claim), "    0 5 ann  hi (imported from Slack)");
         assert_eq!(line("imported", None, &claim), "    0 90 ann imported history from Slack (import 4)");
+        assert_eq!(line("joined", None, &claim), "    0 (time unknown) ann was a member (imported from Slack)");
+        assert_eq!(line("archived", at(5), &claim), "    0 5 (unknown) archived the room (imported from Slack)");
+        assert_eq!(line("pinned", None, &claim), "    0 (time unknown) (unknown) pinned 0 (imported from Slack)");
+        assert_eq!(line("pinned", at(5), &claim), "    0 5 ann pinned 0 (imported from Slack)");
         let edited = Imported { edited: at(6), ..claim };
         assert_eq!(line("message", at(5), &edited), "    0 5 ann  hi (imported from Slack, edited there)");
     }

@@ -45,7 +45,7 @@ pub(super) fn previewed<R: Rows>(
 
 /// Returns the edit's content with the message's files and `also_in_room`, since an edit changes only the text. An
 /// imported message stays imported, and keeps its original time.
-fn apply_edit(message: &Bytes, edit: Bytes) -> Bytes {
+pub(super) fn apply_edit(message: &Bytes, edit: Bytes) -> Bytes {
     let Content { files, also_in_room, imported, written, .. } = Content::decode(message).unwrap_or_default();
     if edit.is_empty() || (files.is_none() && also_in_room.is_none() && imported.is_none()) {
         return edit;

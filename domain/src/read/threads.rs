@@ -206,7 +206,9 @@ pub fn thread<R: Rows>(
     request: &HistoryRequest,
 ) -> Result<Result<ThreadPage, Refusal>, R::Error> {
     let Some(room) = super::room(rows, id)? else { return Ok(Err(Refusal::RoomUnknown)) };
-    let Some(member) = super::member(rows, id, person)? else { return Ok(Err(non_member_refusal(&room, None))) };
+    let Some(member) = super::member(rows, id, person)?.filter(|member| member.was_admitted()) else {
+        return Ok(Err(non_member_refusal(&room, None)));
+    };
     let (sight, head) = (VisibleRanges::from(&member), member.visible_head(room.head));
     let root_message = current::previewed(rows, id, &sight, root)?;
     let thread = summary(rows, person, id, &sight, root)?;

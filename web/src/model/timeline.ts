@@ -376,13 +376,18 @@ function isCopyOf({ room, sender, threadSeq, text = '' }: EventJson, row?: Entry
   return copy !== undefined && copy.threadSeq === threadSeq && copy.text.startsWith(text);
 }
 
-/** Removes the time of deleted imported messages. They lose their claim, which leaves only the time of the import. */
+/**
+ * Removes the times that would break the order of days. A deleted imported message has only the time of the import, and
+ * an imported pin directly follows its message, however much later it was made.
+ */
 function withoutImportTimes(rows: Entry[]): Entry[] {
   let imported: EventJson | undefined;
   return rows.map(row => {
     if (row.event.imported) imported = row.event;
-    else if (row.redacted && row.time - Date.parse(imported?.time ?? '') < IMPORT_PAUSE_MS) return { ...row, time: 0 };
-    return row;
+    const isMisleading = row.event.imported
+      ? row.event.kind === 'pinned'
+      : row.redacted && row.time - Date.parse(imported?.time ?? '') < IMPORT_PAUSE_MS;
+    return isMisleading ? { ...row, time: 0 } : row;
   });
 }
 

@@ -240,6 +240,7 @@ export class Rooms {
       historyShared: json.historyShared,
       postingRestricted: json.postingRestricted,
       awaitsMessage: json.awaitsMessage,
+      joinedByImport: json.joinedByImport,
       outside: json.outside ?? false,
       home: json.home ?? '',
       confined: json.confined?.length ? json.confined : undefined,

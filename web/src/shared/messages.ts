@@ -35,6 +35,7 @@ export interface Room {
   postingRestricted?: boolean | undefined;
   /** Another user opened this DM or group DM, and it has no message yet. */
   awaitsMessage?: boolean | undefined;
+  joinedByImport?: boolean | undefined;
   /** The room has an external member. */
   outside: boolean;
   /** The room's home office. Empty for a company-wide room. */
@@ -121,9 +122,12 @@ export const isDm = ({ peer, peers }: Room): boolean => Boolean(peer || peers);
 /** Whether the room is the user's notes, which is a group DM without other members. */
 export const isNotes = ({ peers }: Pick<Room, 'peers'>): boolean => peers?.length === 0;
 
-/** Whether the user was added to the room and has never opened it. An owner is assumed to have created the room. */
-export const isNewTo = ({ read, role, peer, peers, closed, awaitsMessage }: Room): boolean =>
-  !read && !peer && !awaitsMessage && !isNotes({ peers }) && !closed && role !== 'ROLE_OWNER';
+/**
+ * Whether another user added this user to the room, and they have never opened it. An owner is assumed to have created
+ * the room.
+ */
+export const isNewTo = ({ read, role, peer, peers, closed, awaitsMessage, joinedByImport }: Room): boolean =>
+  !read && !peer && !joinedByImport && !awaitsMessage && !isNotes({ peers }) && !closed && role !== 'ROLE_OWNER';
 
 /** Whether the room is left out of the sidebar: it awaits its first message, and the user has not opened it. */
 export const isUnlisted = ({ awaitsMessage, read, unread }: Room): boolean =>

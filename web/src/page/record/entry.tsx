@@ -105,11 +105,10 @@ function Line({ entry: { event = {}, state }, look, room, isTarget }: Props): VN
           {kind === 'edit' && <span class="tag">{t('edit-of', { seq: targetSeq })}</span>}
           {kind === 'scheduled' && <span class="tag">{t('audit-scheduled')}</span>}
           <TextKind event={event} />
+          {kind === 'message' && event.imported?.edited && <span class="tag">{t('audit-imported-edit')}</span>}
           {event.call && <span class="tag">{t('audit-call')}</span>}
           {isRedacted && <span class="tag gone">{t('redacted')}</span>}
-          {(isChanged || event.imported?.edited) && !isRedacted && kind === 'message' && (
-            <span class="tag">{t('was-edited')}</span>
-          )}
+          {isChanged && !isRedacted && kind === 'message' && <span class="tag">{t('was-edited')}</span>}
         </header>
         <div class="text">
           {text ? <Text text={captionOf(text, files)} /> : <p class="deleted">{t('deleted')}</p>}

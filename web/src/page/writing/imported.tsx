@@ -49,8 +49,11 @@ export function ImportMark({ event, isButton }: { event: EventJson; isButton?: b
 /** Describes events of one kind. Only joins and former members come several at a time. */
 function describe(events: readonly EventJson[]): string {
   const [event = {}] = events;
-  const { kind = '', name = '' } = event;
+  const { kind = '', name = '', written } = event;
   const shown = kind === 'room_created' && !name ? 'conversation' : kind;
+  // Without a time, the export does not say who pinned the message either.
+  if (kind === 'pinned' && written)
+    return t('import-pinned', { ...argsOf(event), who: namesIn(events), date: dateOf(Date.parse(written)) });
   return t('event-import', { ...argsOf(event), kind: shown, who: namesIn(events), name, people: events.length });
 }
 

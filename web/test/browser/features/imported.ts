@@ -14,7 +14,15 @@ async function approvedImport(cluster: Cluster) {
   cluster.makeOperator('olga');
   await cluster.personId('olga');
   const sha256 = 'ab'.repeat(32);
-  const manifest = { source: 'slack', workspace: 'T1', fileName: 'export.zip', sha256, mappingSha256: sha256 };
+  const counts = { matchedUsers: '2', unmatchedUsers: '1', rooms: '3', messages: '154' };
+  const manifest = {
+    source: 'slack',
+    workspace: 'T1',
+    fileName: 'export.zip',
+    sha256,
+    mappingSha256: sha256,
+    ...counts,
+  };
   type Requested = { import: { number: string } };
   const { number } = (await cluster.call<Requested>('alice', 'ImportService/RequestImport', { manifest })).import;
   await cluster.call('olga', 'AccountService/ConfirmAct', { id: number });
@@ -57,6 +65,7 @@ export function imported(world: () => { cluster: Cluster; people: People }): voi
     const row = page.locator('.room-main .message', { hasText: 'tollgate' });
     await row.getByText('2 March 2019, 12:00').waitFor();
     assert.match(await row.innerText(), /Gina Gone\s*12:03\s*from Slack\s*The tollgate opens\s*edited/);
+    await page.getByText('ivo pinned a message in Slack on 1 Mar 2019').waitFor();
     assert.deepEqual(await accessibilityViolations(page), []);
     await button(row, 'from Slack').click();
     await page.getByRole('dialog').getByText("Hansard didn't witness them").waitFor();
@@ -65,13 +74,16 @@ export function imported(world: () => { cluster: Cluster; people: People }): voi
     await page.goto(`/rooms/${room}?pins`);
     await page.locator('.excerpts').getByText('1 March 2019, 12:03 from Slack').waitFor();
     await cluster.waitIndexed('ines', room, 'tollgate');
-    await page.goto('/search?q=tollgate+before:2020-01');
+    await page.goto('/search?text=tollgate+before:2020-01');
     await page.locator('.hits li', { hasText: '1 March 2019, 12:03' }).getByText('from Slack').waitFor();
 
     const pair = { conversation: 'D1', visibility: 'VISIBILITY_DIRECT', members: [ines, gina].map(member) };
     const direct = await addRoom(pair);
     await call('ImportItems', { room: direct, items: [message(gina, 'Farewell', 0)] });
-    await roomLink(page, direct).waitFor();
+    const unopened = await addRoom({ conversation: 'C2', visibility: 'VISIBILITY_PRIVATE', name: 'attic', members });
+    await call('ImportItems', { room: unopened, items: [message(ivo, 'Dust', 0)] });
+    for (const id of [direct, unopened]) await roomLink(page, id).waitFor();
+    assert.equal(await roomLink(page, unopened).innerText(), 'attic');
     assert.equal(await page.locator('.room-link.unread').count(), 0);
     await roomLink(page, direct).click();
     await waitForMessage(page, 'Farewell');

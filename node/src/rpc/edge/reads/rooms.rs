@@ -46,6 +46,7 @@ pub(super) fn room(
         history_shared: view.history_shared,
         posting_restricted: view.posting_restricted,
         awaits_message: view.awaits_message,
+        joined_by_import: view.joined_by_import,
     })
 }
 

@@ -388,6 +388,7 @@ release-file-text = Diese Datei wurde nicht auf Viren geprüft. Alle, die die Na
 release-why = Grund
 
 ## Importierter Verlauf
+audit-imported-edit = Vor dem Import bearbeitet
 audit-imported = Aufgezeichnet { $time } durch Import { $number }. Absender (im Export { $author }) und ursprüngliche Zeit sind ungeprüfte Angaben.
 
 ## Isolation und Failover

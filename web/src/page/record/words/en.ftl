@@ -383,6 +383,7 @@ release-file-text = This file hasn't been scanned for viruses. Everyone who can 
 release-why = Reason
 
 ## Imported history
+audit-imported-edit = Edited before the import
 audit-imported = Recorded { $time } by import { $number }. The author ({ $author } in the export) and the original time are claims.
 
 ## Isolation and failover

@@ -335,4 +335,5 @@ event-import = { $kind ->
         [archived] Dieser Raum wurde in { $source } archiviert
        *[other] Aus { $source } importiert: { $kind }
     }
+import-pinned = { $who } hat am { $date } in { $source } eine Nachricht angeheftet
 peer-inactive = { $name } hat kein aktives Konto und kann neue Nachrichten nicht lesen.

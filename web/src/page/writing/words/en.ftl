@@ -320,4 +320,5 @@ event-import = { $kind ->
         [archived] This room was archived in { $source }
        *[other] Imported from { $source }: { $kind }
     }
+import-pinned = { $who } pinned a message in { $source } on { $date }
 peer-inactive = { $name } has no active account, and can't read new messages.
