@@ -46,6 +46,8 @@ pub struct RoomView {
     pub posting_restricted: bool,
     /// Whether this is a DM or group DM that another user opened, and that has no message yet.
     pub awaits_message: bool,
+    /// Whether an import made the user a member.
+    pub joined_by_import: bool,
 }
 
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -142,7 +144,14 @@ pub(super) fn view<R: Rows>(
         && matches!(room.visibility, Visibility::Direct | Visibility::Group)
         && super::event(rows, id, 1)?.is_some_and(|created| created.actor != person)
         && super::imported::room(rows, id)?.is_none_or(|imported| imported.messages == 0);
+    let joined_by_import = match member.filter(|member| member.is_current()) {
+        Some(member) if super::imported::room(rows, id)?.is_some() => {
+            super::event(rows, id, member.since)?.is_some_and(|joined| joined.is_imported())
+        }
+        _ => false,
+    };
     Ok(RoomView {
+        joined_by_import,
         room: id,
         awaits_message,
         name: name_at(rows, id, room, head)?,

@@ -28,6 +28,7 @@ fn members_see_everything_and_former_authors_and_the_operator_nothing() {
     assert_eq!((state(&world).members, state(&world).owners, state(&world).created_us), (2, 1, WRITTEN_US));
     let imported: Vec<bool> = (1..=5).map(|seq| world.entry(BOB, seq).is_imported()).collect();
     assert_eq!(imported, [true, false, true, true, true], "the start of the import was witnessed");
+    assert!(read::room_view(&world.rows, BOB, ROOM).unwrap().unwrap().joined_by_import);
 }
 
 // Promise barriers-hold.
@@ -132,6 +133,7 @@ fn history_is_appended_to_an_existing_direct_message() {
     assert_eq!(import_bare(&mut world, 5, CID, member(Some(Role::Member))), Err(Refusal::DirectRoom));
     assert_eq!(import_bare(&mut world, 6, CID, create(Visibility::Direct, None)), Err(Refusal::RoomExists));
     assert!(!awaits_message(&world));
+    assert!(!read::room_view(&world.rows, ANN, ROOM).unwrap().unwrap().joined_by_import);
 }
 
 // Promise barriers-hold.
