@@ -3529,6 +3529,115 @@ pub mod peer_service_server {
         const NAME: &'static str = SERVICE_NAME;
     }
 }
+/// Binds a conversation to a slot, so that every import finds the same room, whatever the shards' weights are by then.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct ClaimConversation {
+    /// The import's number.
+    #[prost(uint64, tag = "1")]
+    pub import_number: u64,
+    /// The conversation's id in the export.
+    #[prost(string, tag = "2")]
+    pub conversation: ::prost::alloc::string::String,
+    /// The site that a new room belongs to.
+    #[prost(string, tag = "3")]
+    pub site: ::prost::alloc::string::String,
+    /// The slot for a new room. Absent if the slot of the derived id will do.
+    #[prost(uint32, optional, tag = "4")]
+    pub slot: ::core::option::Option<u32>,
+}
+impl ::prost::Name for ClaimConversation {
+    const NAME: &'static str = "ClaimConversation";
+    const PACKAGE: &'static str = "hansard.cluster.v1";
+    fn full_name() -> ::prost::alloc::string::String {
+        "hansard.cluster.v1.ClaimConversation".into()
+    }
+    fn type_url() -> ::prost::alloc::string::String {
+        "/hansard.cluster.v1.ClaimConversation".into()
+    }
+}
+/// See ClaimConversation.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct ClaimedConversation {
+    /// The request id from which the room's id derives.
+    #[prost(bytes = "bytes", tag = "1")]
+    pub request_id: ::prost::bytes::Bytes,
+    /// The slot that the first claim chose, if any.
+    #[prost(uint32, optional, tag = "2")]
+    pub slot: ::core::option::Option<u32>,
+}
+impl ::prost::Name for ClaimedConversation {
+    const NAME: &'static str = "ClaimedConversation";
+    const PACKAGE: &'static str = "hansard.cluster.v1";
+    fn full_name() -> ::prost::alloc::string::String {
+        "hansard.cluster.v1.ClaimedConversation".into()
+    }
+    fn type_url() -> ::prost::alloc::string::String {
+        "/hansard.cluster.v1.ClaimedConversation".into()
+    }
+}
+/// Serves the public method ImportRoom for one room id.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct ImportRoom {
+    /// The encoded ImportRoomRequest.
+    #[prost(bytes = "bytes", tag = "1")]
+    pub request: ::prost::bytes::Bytes,
+    /// The room.
+    #[prost(bytes = "bytes", tag = "2")]
+    pub room: ::prost::bytes::Bytes,
+    /// Refuses the call with ROOM_UNKNOWN, instead of creating the room.
+    #[prost(bool, tag = "3")]
+    pub must_exist: bool,
+}
+impl ::prost::Name for ImportRoom {
+    const NAME: &'static str = "ImportRoom";
+    const PACKAGE: &'static str = "hansard.cluster.v1";
+    fn full_name() -> ::prost::alloc::string::String {
+        "hansard.cluster.v1.ImportRoom".into()
+    }
+    fn type_url() -> ::prost::alloc::string::String {
+        "/hansard.cluster.v1.ImportRoom".into()
+    }
+}
+/// The attachments of one imported item.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct ImportedFiles {
+    /// The item's position in the request.
+    #[prost(uint32, tag = "1")]
+    pub index: u32,
+    /// The claimed uploads, in the domain encoding.
+    #[prost(string, tag = "2")]
+    pub files: ::prost::alloc::string::String,
+}
+impl ::prost::Name for ImportedFiles {
+    const NAME: &'static str = "ImportedFiles";
+    const PACKAGE: &'static str = "hansard.cluster.v1";
+    fn full_name() -> ::prost::alloc::string::String {
+        "hansard.cluster.v1.ImportedFiles".into()
+    }
+    fn type_url() -> ::prost::alloc::string::String {
+        "/hansard.cluster.v1.ImportedFiles".into()
+    }
+}
+/// Serves the public method ImportItems.
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct ImportItems {
+    /// The encoded ImportItemsRequest.
+    #[prost(bytes = "bytes", tag = "1")]
+    pub request: ::prost::bytes::Bytes,
+    /// The uploads that the router has claimed for the items.
+    #[prost(message, repeated, tag = "2")]
+    pub files: ::prost::alloc::vec::Vec<ImportedFiles>,
+}
+impl ::prost::Name for ImportItems {
+    const NAME: &'static str = "ImportItems";
+    const PACKAGE: &'static str = "hansard.cluster.v1";
+    fn full_name() -> ::prost::alloc::string::String {
+        "hansard.cluster.v1.ImportItems".into()
+    }
+    fn type_url() -> ::prost::alloc::string::String {
+        "/hansard.cluster.v1.ImportItems".into()
+    }
+}
 /// A batch from the router.
 #[derive(Clone, PartialEq, ::prost::Message)]
 pub struct LinkRequest {
@@ -3809,7 +3918,7 @@ pub struct NodeCall {
     /// The request.
     #[prost(
         oneof = "node_call::Call",
-        tags = "10, 11, 12, 13, 14, 15, 16, 17, 18, 19, 20, 21, 22, 40, 41, 42, 43, 44, 45, 46, 47, 48, 49, 50, 51, 52, 53, 54, 60, 61, 62, 63, 64, 65, 66, 67, 70, 71, 72, 73, 75, 76, 77, 78, 87, 88, 90, 260, 161, 162, 220, 221, 222, 230, 270, 271"
+        tags = "10, 11, 12, 13, 14, 15, 16, 17, 18, 19, 20, 21, 22, 40, 41, 42, 43, 44, 45, 46, 47, 48, 49, 50, 51, 52, 53, 54, 60, 61, 62, 63, 64, 65, 66, 67, 70, 71, 72, 73, 75, 76, 77, 78, 87, 88, 90, 260, 161, 162, 220, 221, 222, 230, 270, 271, 280, 281, 282"
     )]
     pub call: ::core::option::Option<node_call::Call>,
 }
@@ -3986,6 +4095,15 @@ pub mod node_call {
         /// A room's shard: checks a new webhook before its bot is created. Proposes nothing. The reply is `done`.
         #[prost(message, tag = "271")]
         CheckHook(super::CheckHook),
+        /// Chooses the slot of an imported room. Returns `claimed_conversation`.
+        #[prost(message, tag = "280")]
+        ClaimConversation(super::ClaimConversation),
+        /// Creates an imported room and adds its members. Returns an ImportRoomResponse in `response`.
+        #[prost(message, tag = "281")]
+        ImportRoom(super::ImportRoom),
+        /// Appends imported items to a room. Returns an ImportItemsResponse in `response`.
+        #[prost(message, tag = "282")]
+        ImportItems(super::ImportItems),
     }
 }
 impl ::prost::Name for NodeCall {
@@ -4007,7 +4125,7 @@ pub struct NodeReply {
     /// The outcome. The comments name the calls that each variant replies to.
     #[prost(
         oneof = "node_reply::Outcome",
-        tags = "2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 40, 42, 43, 44, 45, 46, 47, 48, 49, 50, 51, 53, 54, 60, 61, 62, 63, 64, 65, 66, 67, 71, 72, 78, 75, 76, 77, 87, 88, 90, 260, 160, 161, 220, 270"
+        tags = "2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 40, 42, 43, 44, 45, 46, 47, 48, 49, 50, 51, 53, 54, 60, 61, 62, 63, 64, 65, 66, 67, 71, 72, 78, 75, 76, 77, 87, 88, 90, 260, 160, 161, 220, 270, 280"
     )]
     pub outcome: ::core::option::Option<node_reply::Outcome>,
 }
@@ -4155,6 +4273,9 @@ pub mod node_reply {
         /// To `resolve_hook`.
         #[prost(message, tag = "270")]
         ResolvedHook(super::ResolvedHook),
+        /// The response to ClaimConversation.
+        #[prost(message, tag = "280")]
+        ClaimedConversation(super::ClaimedConversation),
     }
 }
 impl ::prost::Name for NodeReply {

@@ -45,7 +45,7 @@ pub struct Event {
     /// reaction, reaction_ended, pinned, unpinned, erased, expired, file_judged, file_released, closed, room_restored,
     /// branch_linked, branch_rejoined, renamed, archived, unarchived, made_private, history_shared, history_unshared,
     /// acknowledgement_asked, acknowledged, acknowledgement_reminded, posting_restricted, posting_opened, call_joined,
-    /// hook_added, hook_rotated, hook_resumed, hook_removed, link_preview, link_preview_removed.
+    /// hook_added, hook_rotated, hook_resumed, hook_removed, link_preview, link_preview_removed, imported.
     /// Auditors also see scheduled, schedule_cancelled and schedule_failed.
     #[prost(string, tag = "4")]
     pub kind: ::prost::alloc::string::String,
@@ -104,13 +104,14 @@ pub struct Event {
     /// message, edit: the ids of the mentioned groups. From feature level 4, unknown ids are dropped.
     #[prost(string, repeated, tag = "19")]
     pub mention_groups: ::prost::alloc::vec::Vec<::prost::alloc::string::String>,
-    /// message: true if a program sent it, for example as an automatic reply.
+    /// message: true if a program sent it, for example as an automatic reply. Also true for imported history.
     #[prost(bool, tag = "20")]
     pub automatic: bool,
     /// If the content was held for review: the id of the reviewer who released it.
     #[prost(string, tag = "40")]
     pub released_by: ::prost::alloc::string::String,
-    /// If the content was held for review or recovered: when it was written. `time` is when it appeared in the room.
+    /// If the content was held for review, recovered or imported: when it was written. `time` is when it appeared in the
+    /// room.
     #[prost(message, optional, tag = "41")]
     pub written: ::core::option::Option<::prost_types::Timestamp>,
     /// erased, expired: the seqs whose content was permanently removed, in ascending order. Clients must delete their
@@ -162,6 +163,12 @@ pub struct Event {
     /// message, in history and threads only: its current previews.
     #[prost(message, repeated, tag = "64")]
     pub link_previews: ::prost::alloc::vec::Vec<LinkPreview>,
+    /// Set if the event was imported from another messenger. `sender` and `written` are then the export's claims, which
+    /// Hansard did not witness, and `time` is the time of the import. Absent once the message is deleted.
+    ///
+    /// imported: the import that the operator in `sender` began to write into this room.
+    #[prost(message, optional, tag = "65")]
+    pub imported: ::core::option::Option<Imported>,
 }
 impl ::prost::Name for Event {
     const NAME: &'static str = "Event";
@@ -171,6 +178,35 @@ impl ::prost::Name for Event {
     }
     fn type_url() -> ::prost::alloc::string::String {
         "/hansard.v1.Event".into()
+    }
+}
+/// The origin of imported history.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct Imported {
+    /// The messenger: `slack` or `mattermost`. Others may be added.
+    #[prost(string, tag = "1")]
+    pub source: ::prost::alloc::string::String,
+    /// The import's number. See ListImports.
+    #[prost(uint64, tag = "2")]
+    pub import_number: u64,
+    /// The message's id in the export. In an `imported` event, the export's SHA-256 in hexadecimal.
+    #[prost(string, tag = "3")]
+    pub source_id: ::prost::alloc::string::String,
+    /// The author's id in the export.
+    #[prost(string, tag = "4")]
+    pub source_author: ::prost::alloc::string::String,
+    /// When the message was last edited in the other messenger. Absent if it was not edited.
+    #[prost(message, optional, tag = "5")]
+    pub edited: ::core::option::Option<::prost_types::Timestamp>,
+}
+impl ::prost::Name for Imported {
+    const NAME: &'static str = "Imported";
+    const PACKAGE: &'static str = "hansard.v1";
+    fn full_name() -> ::prost::alloc::string::String {
+        "hansard.v1.Imported".into()
+    }
+    fn type_url() -> ::prost::alloc::string::String {
+        "/hansard.v1.Imported".into()
     }
 }
 /// An attachment. Routers serve it over HTTP at `/v1/files/ROOM/SEQ/N`, where N is its position in the message, starting
@@ -2069,6 +2105,9 @@ pub struct Room {
     /// Clients should leave it out of the room list until its first message.
     #[prost(bool, tag = "54")]
     pub awaits_message: bool,
+    /// True if an import made the caller a member. Clients should not present the room as new to them.
+    #[prost(bool, tag = "55")]
+    pub joined_by_import: bool,
 }
 impl ::prost::Name for Room {
     const NAME: &'static str = "Room";
@@ -6279,15 +6318,19 @@ pub struct Thread {
     /// The seq of the newest reply; 0 if there is none.
     #[prost(uint64, tag = "3")]
     pub last_seq: u64,
-    /// The time of the newest reply.
+    /// The time of the newest reply. For an imported reply, its original time.
     #[prost(message, optional, tag = "4")]
     pub last_time: ::core::option::Option<::prost_types::Timestamp>,
     /// The ids of up to 5 users who replied, most recent first.
     #[prost(string, repeated, tag = "5")]
     pub people: ::prost::alloc::vec::Vec<::prost::alloc::string::String>,
     /// The number of other users' replies after the caller's read mark. Only the newest 20 replies are considered.
+    /// Imported replies are not counted.
     #[prost(uint64, tag = "6")]
     pub unread: u64,
+    /// True if the newest reply was imported.
+    #[prost(bool, tag = "7")]
+    pub last_imported: bool,
 }
 impl ::prost::Name for Thread {
     const NAME: &'static str = "Thread";
@@ -13977,6 +14020,1276 @@ impl ::prost::Name for GetQuietTimesResponse {
         "/hansard.v1.GetQuietTimesResponse".into()
     }
 }
+/// The description of an export, which the second operator approves.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct ImportManifest {
+    /// The messenger that made the export: `slack` or `mattermost`.
+    #[prost(string, tag = "1")]
+    pub source: ::prost::alloc::string::String,
+    /// Identifies the installation that made the export. Exports of one workspace fill the same rooms. At most 128 bytes.
+    #[prost(string, tag = "2")]
+    pub workspace: ::prost::alloc::string::String,
+    /// The export's file name, at most 255 bytes.
+    #[prost(string, tag = "3")]
+    pub file_name: ::prost::alloc::string::String,
+    /// The export's SHA-256, in hexadecimal.
+    #[prost(string, tag = "4")]
+    pub sha256: ::prost::alloc::string::String,
+    /// The SHA-256 of the mapping from the export's users to accounts, in hexadecimal.
+    #[prost(string, tag = "5")]
+    pub mapping_sha256: ::prost::alloc::string::String,
+    /// The number of users who are mapped to existing accounts.
+    #[prost(uint64, tag = "6")]
+    pub matched_users: u64,
+    /// The number of users who get locked accounts.
+    #[prost(uint64, tag = "7")]
+    pub unmatched_users: u64,
+    /// The number of conversations.
+    #[prost(uint64, tag = "8")]
+    pub rooms: u64,
+    /// The number of messages, including replies.
+    #[prost(uint64, tag = "9")]
+    pub messages: u64,
+    /// The number of files.
+    #[prost(uint64, tag = "10")]
+    pub files: u64,
+    /// The original time of the oldest message.
+    #[prost(message, optional, tag = "11")]
+    pub first: ::core::option::Option<::prost_types::Timestamp>,
+    /// The original time of the newest message.
+    #[prost(message, optional, tag = "12")]
+    pub last: ::core::option::Option<::prost_types::Timestamp>,
+}
+impl ::prost::Name for ImportManifest {
+    const NAME: &'static str = "ImportManifest";
+    const PACKAGE: &'static str = "hansard.v1";
+    fn full_name() -> ::prost::alloc::string::String {
+        "hansard.v1.ImportManifest".into()
+    }
+    fn type_url() -> ::prost::alloc::string::String {
+        "/hansard.v1.ImportManifest".into()
+    }
+}
+/// A number of items, and what they are.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct ImportCount {
+    /// Lower-case letters and underscores, at most 64 bytes.
+    #[prost(string, tag = "1")]
+    pub name: ::prost::alloc::string::String,
+    /// The number of items.
+    #[prost(uint64, tag = "2")]
+    pub count: u64,
+}
+impl ::prost::Name for ImportCount {
+    const NAME: &'static str = "ImportCount";
+    const PACKAGE: &'static str = "hansard.v1";
+    fn full_name() -> ::prost::alloc::string::String {
+        "hansard.v1.ImportCount".into()
+    }
+    fn type_url() -> ::prost::alloc::string::String {
+        "/hansard.v1.ImportCount".into()
+    }
+}
+/// An import of one export.
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct Import {
+    /// The import's number, which is also the number of its approval request.
+    #[prost(uint64, tag = "1")]
+    pub number: u64,
+    /// The export.
+    #[prost(message, optional, tag = "2")]
+    pub manifest: ::core::option::Option<ImportManifest>,
+    /// The current state.
+    #[prost(enumeration = "ImportState", tag = "3")]
+    pub state: i32,
+    /// The id of the operator who requested the import.
+    #[prost(string, tag = "4")]
+    pub requested_by: ::prost::alloc::string::String,
+    /// When the import was requested.
+    #[prost(message, optional, tag = "5")]
+    pub requested: ::core::option::Option<::prost_types::Timestamp>,
+    /// The id of the operator who approved it. Empty if it was not approved.
+    #[prost(string, tag = "6")]
+    pub approved_by: ::prost::alloc::string::String,
+    /// When the approval expires.
+    #[prost(message, optional, tag = "7")]
+    pub expires: ::core::option::Option<::prost_types::Timestamp>,
+    /// When the import was finished or cancelled.
+    #[prost(message, optional, tag = "8")]
+    pub ended: ::core::option::Option<::prost_types::Timestamp>,
+    /// What the importer reported as imported.
+    #[prost(message, repeated, tag = "9")]
+    pub imported: ::prost::alloc::vec::Vec<ImportCount>,
+    /// What the importer reported as left out, by reason.
+    #[prost(message, repeated, tag = "10")]
+    pub omitted: ::prost::alloc::vec::Vec<ImportCount>,
+}
+impl ::prost::Name for Import {
+    const NAME: &'static str = "Import";
+    const PACKAGE: &'static str = "hansard.v1";
+    fn full_name() -> ::prost::alloc::string::String {
+        "hansard.v1.Import".into()
+    }
+    fn type_url() -> ::prost::alloc::string::String {
+        "/hansard.v1.Import".into()
+    }
+}
+/// See RequestImport.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct RequestImportRequest {
+    /// The idempotency key, unique per caller. Reuse it for every retry.
+    #[prost(string, tag = "1")]
+    pub request_id: ::prost::alloc::string::String,
+    /// The export.
+    #[prost(message, optional, tag = "2")]
+    pub manifest: ::core::option::Option<ImportManifest>,
+}
+impl ::prost::Name for RequestImportRequest {
+    const NAME: &'static str = "RequestImportRequest";
+    const PACKAGE: &'static str = "hansard.v1";
+    fn full_name() -> ::prost::alloc::string::String {
+        "hansard.v1.RequestImportRequest".into()
+    }
+    fn type_url() -> ::prost::alloc::string::String {
+        "/hansard.v1.RequestImportRequest".into()
+    }
+}
+/// See RequestImport.
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct RequestImportResponse {
+    /// The new import.
+    #[prost(message, optional, tag = "1")]
+    pub import: ::core::option::Option<Import>,
+}
+impl ::prost::Name for RequestImportResponse {
+    const NAME: &'static str = "RequestImportResponse";
+    const PACKAGE: &'static str = "hansard.v1";
+    fn full_name() -> ::prost::alloc::string::String {
+        "hansard.v1.RequestImportResponse".into()
+    }
+    fn type_url() -> ::prost::alloc::string::String {
+        "/hansard.v1.RequestImportResponse".into()
+    }
+}
+/// See ListImports.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct ListImportsRequest {
+    /// The maximum number of results: 100 by default, at most 1,000.
+    #[prost(int32, tag = "1")]
+    pub page_size: i32,
+    /// The `next_page_token` of the previous response. Empty for the first page.
+    #[prost(string, tag = "2")]
+    pub page_token: ::prost::alloc::string::String,
+}
+impl ::prost::Name for ListImportsRequest {
+    const NAME: &'static str = "ListImportsRequest";
+    const PACKAGE: &'static str = "hansard.v1";
+    fn full_name() -> ::prost::alloc::string::String {
+        "hansard.v1.ListImportsRequest".into()
+    }
+    fn type_url() -> ::prost::alloc::string::String {
+        "/hansard.v1.ListImportsRequest".into()
+    }
+}
+/// See ListImports.
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct ListImportsResponse {
+    /// A page of results.
+    #[prost(message, repeated, tag = "1")]
+    pub imports: ::prost::alloc::vec::Vec<Import>,
+    /// The token for the next page. Empty on the last page.
+    #[prost(string, tag = "2")]
+    pub next_page_token: ::prost::alloc::string::String,
+}
+impl ::prost::Name for ListImportsResponse {
+    const NAME: &'static str = "ListImportsResponse";
+    const PACKAGE: &'static str = "hansard.v1";
+    fn full_name() -> ::prost::alloc::string::String {
+        "hansard.v1.ListImportsResponse".into()
+    }
+    fn type_url() -> ::prost::alloc::string::String {
+        "/hansard.v1.ListImportsResponse".into()
+    }
+}
+/// A user of the other messenger who has no account.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct ImportedUser {
+    /// The user's id in the export, at most 128 bytes.
+    #[prost(string, tag = "1")]
+    pub source_id: ::prost::alloc::string::String,
+    /// The display name.
+    #[prost(string, tag = "2")]
+    pub name: ::prost::alloc::string::String,
+}
+impl ::prost::Name for ImportedUser {
+    const NAME: &'static str = "ImportedUser";
+    const PACKAGE: &'static str = "hansard.v1";
+    fn full_name() -> ::prost::alloc::string::String {
+        "hansard.v1.ImportedUser".into()
+    }
+    fn type_url() -> ::prost::alloc::string::String {
+        "/hansard.v1.ImportedUser".into()
+    }
+}
+/// See ImportUsers.
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct ImportUsersRequest {
+    /// The import's number.
+    #[prost(uint64, tag = "1")]
+    pub import_number: u64,
+    /// The users, at most 100.
+    #[prost(message, repeated, tag = "2")]
+    pub users: ::prost::alloc::vec::Vec<ImportedUser>,
+}
+impl ::prost::Name for ImportUsersRequest {
+    const NAME: &'static str = "ImportUsersRequest";
+    const PACKAGE: &'static str = "hansard.v1";
+    fn full_name() -> ::prost::alloc::string::String {
+        "hansard.v1.ImportUsersRequest".into()
+    }
+    fn type_url() -> ::prost::alloc::string::String {
+        "/hansard.v1.ImportUsersRequest".into()
+    }
+}
+/// See ImportUsers.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct ImportUsersResponse {
+    /// The accounts' ids, in the order of the request.
+    #[prost(string, repeated, tag = "1")]
+    pub people: ::prost::alloc::vec::Vec<::prost::alloc::string::String>,
+}
+impl ::prost::Name for ImportUsersResponse {
+    const NAME: &'static str = "ImportUsersResponse";
+    const PACKAGE: &'static str = "hansard.v1";
+    fn full_name() -> ::prost::alloc::string::String {
+        "hansard.v1.ImportUsersResponse".into()
+    }
+    fn type_url() -> ::prost::alloc::string::String {
+        "/hansard.v1.ImportUsersResponse".into()
+    }
+}
+/// A user who takes part in an imported conversation.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct ImportedMember {
+    /// The user's id.
+    #[prost(string, tag = "1")]
+    pub person: ::prost::alloc::string::String,
+    /// The user's role. ROLE_UNSPECIFIED stands for an author who is no longer a member, and gets no access.
+    #[prost(enumeration = "Role", tag = "2")]
+    pub role: i32,
+    /// The user wrote nothing in the conversation. An information barrier then leaves out only this user, and not the
+    /// members on its other side.
+    #[prost(bool, tag = "3")]
+    pub silent: bool,
+}
+impl ::prost::Name for ImportedMember {
+    const NAME: &'static str = "ImportedMember";
+    const PACKAGE: &'static str = "hansard.v1";
+    fn full_name() -> ::prost::alloc::string::String {
+        "hansard.v1.ImportedMember".into()
+    }
+    fn type_url() -> ::prost::alloc::string::String {
+        "/hansard.v1.ImportedMember".into()
+    }
+}
+/// See ImportRoom.
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct ImportRoomRequest {
+    /// The import's number.
+    #[prost(uint64, tag = "1")]
+    pub import_number: u64,
+    /// The conversation's id in the export, at most 512 bytes. It determines the room, together with the workspace.
+    #[prost(string, tag = "2")]
+    pub conversation: ::prost::alloc::string::String,
+    /// Public, private or direct. A direct message has exactly two members, and uses their ordinary direct message room.
+    #[prost(enumeration = "Visibility", tag = "3")]
+    pub visibility: i32,
+    /// Makes a private room a group DM, which has three to seven members, no name and no owner.
+    #[prost(bool, tag = "4")]
+    pub group_dm: bool,
+    /// 1 to 128 bytes, no control characters. Empty for a direct message or a group DM.
+    #[prost(string, tag = "5")]
+    pub name: ::prost::alloc::string::String,
+    /// At most 1,024 bytes.
+    #[prost(string, tag = "6")]
+    pub topic: ::prost::alloc::string::String,
+    /// The room's home: see CreateRoomRequest.
+    #[prost(string, tag = "7")]
+    pub home: ::prost::alloc::string::String,
+    /// The members and former authors, at most 500, owners first. Repeat the call to add more. Members are only added
+    /// until the room has its first message that was not imported.
+    #[prost(message, repeated, tag = "8")]
+    pub members: ::prost::alloc::vec::Vec<ImportedMember>,
+    /// When the conversation was created. Absent if the export does not say.
+    #[prost(message, optional, tag = "9")]
+    pub created: ::core::option::Option<::prost_types::Timestamp>,
+}
+impl ::prost::Name for ImportRoomRequest {
+    const NAME: &'static str = "ImportRoomRequest";
+    const PACKAGE: &'static str = "hansard.v1";
+    fn full_name() -> ::prost::alloc::string::String {
+        "hansard.v1.ImportRoomRequest".into()
+    }
+    fn type_url() -> ::prost::alloc::string::String {
+        "/hansard.v1.ImportRoomRequest".into()
+    }
+}
+/// A user or an item that was left out.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct ImportRefusal {
+    /// The position in the request, starting at 0.
+    #[prost(uint32, tag = "1")]
+    pub index: u32,
+    /// The reason, such as KEPT_APART.
+    #[prost(string, tag = "2")]
+    pub reason: ::prost::alloc::string::String,
+}
+impl ::prost::Name for ImportRefusal {
+    const NAME: &'static str = "ImportRefusal";
+    const PACKAGE: &'static str = "hansard.v1";
+    fn full_name() -> ::prost::alloc::string::String {
+        "hansard.v1.ImportRefusal".into()
+    }
+    fn type_url() -> ::prost::alloc::string::String {
+        "/hansard.v1.ImportRefusal".into()
+    }
+}
+/// See ImportRoom.
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct ImportRoomResponse {
+    /// The room's id.
+    #[prost(string, tag = "1")]
+    pub room: ::prost::alloc::string::String,
+    /// The members who were left out.
+    #[prost(message, repeated, tag = "2")]
+    pub refused: ::prost::alloc::vec::Vec<ImportRefusal>,
+}
+impl ::prost::Name for ImportRoomResponse {
+    const NAME: &'static str = "ImportRoomResponse";
+    const PACKAGE: &'static str = "hansard.v1";
+    fn full_name() -> ::prost::alloc::string::String {
+        "hansard.v1.ImportRoomResponse".into()
+    }
+    fn type_url() -> ::prost::alloc::string::String {
+        "/hansard.v1.ImportRoomResponse".into()
+    }
+}
+/// One item of a conversation's history.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct ImportItem {
+    /// 16 bytes that identify the item in its room, and are the same in every export.
+    #[prost(bytes = "bytes", tag = "1")]
+    pub id: ::prost::bytes::Bytes,
+    /// The item's kind.
+    #[prost(enumeration = "ImportItemKind", tag = "2")]
+    pub kind: i32,
+    /// The id of the user to whom the author is mapped.
+    #[prost(string, tag = "3")]
+    pub author: ::prost::alloc::string::String,
+    /// The author's id in the export, at most 128 bytes.
+    #[prost(string, tag = "4")]
+    pub source_author: ::prost::alloc::string::String,
+    /// The message's id in the export, at most 128 bytes.
+    #[prost(string, tag = "5")]
+    pub source_id: ::prost::alloc::string::String,
+    /// The original time, in microseconds UTC. It must not be in the future.
+    #[prost(int64, tag = "6")]
+    pub time_us: i64,
+    /// The `id` of the message that this item refers to.
+    #[prost(bytes = "bytes", tag = "7")]
+    pub target: ::prost::bytes::Bytes,
+    /// The message's text, or the reaction.
+    #[prost(string, tag = "8")]
+    pub text: ::prost::alloc::string::String,
+    /// When the message was last edited, in microseconds UTC, or 0. If the room has the message from before that edit, the
+    /// item edits it.
+    #[prost(int64, tag = "9")]
+    pub edited_us: i64,
+    /// The reply is shown in the room as well as in its thread.
+    #[prost(bool, tag = "10")]
+    pub also_in_room: bool,
+    /// The attachments, at most 10: see SendMessageRequest.
+    #[prost(string, repeated, tag = "11")]
+    pub files: ::prost::alloc::vec::Vec<::prost::alloc::string::String>,
+}
+impl ::prost::Name for ImportItem {
+    const NAME: &'static str = "ImportItem";
+    const PACKAGE: &'static str = "hansard.v1";
+    fn full_name() -> ::prost::alloc::string::String {
+        "hansard.v1.ImportItem".into()
+    }
+    fn type_url() -> ::prost::alloc::string::String {
+        "/hansard.v1.ImportItem".into()
+    }
+}
+/// See ImportItems.
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct ImportItemsRequest {
+    /// The import's number.
+    #[prost(uint64, tag = "1")]
+    pub import_number: u64,
+    /// The room's id, from ImportRoom.
+    #[prost(string, tag = "2")]
+    pub room: ::prost::alloc::string::String,
+    /// The items, at most 500. The request must fit in one frame of 64 KiB.
+    #[prost(message, repeated, tag = "3")]
+    pub items: ::prost::alloc::vec::Vec<ImportItem>,
+    /// Changes nothing, and only lists the items that the room lacks. An importer uses this before it uploads files.
+    #[prost(bool, tag = "4")]
+    pub dry_run: bool,
+}
+impl ::prost::Name for ImportItemsRequest {
+    const NAME: &'static str = "ImportItemsRequest";
+    const PACKAGE: &'static str = "hansard.v1";
+    fn full_name() -> ::prost::alloc::string::String {
+        "hansard.v1.ImportItemsRequest".into()
+    }
+    fn type_url() -> ::prost::alloc::string::String {
+        "/hansard.v1.ImportItemsRequest".into()
+    }
+}
+/// See ImportItems.
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct ImportItemsResponse {
+    /// The positions of the items that were added. After a retry, the first attempt's items count as present.
+    #[prost(uint32, repeated, tag = "1")]
+    pub added: ::prost::alloc::vec::Vec<u32>,
+    /// The positions of the items that edited their message.
+    #[prost(uint32, repeated, tag = "2")]
+    pub edited: ::prost::alloc::vec::Vec<u32>,
+    /// The items that were left out. Items in none of the lists were already present.
+    #[prost(message, repeated, tag = "3")]
+    pub refused: ::prost::alloc::vec::Vec<ImportRefusal>,
+    /// The attachments that were left out of added messages, one entry for each file. `index` is the item's position.
+    #[prost(message, repeated, tag = "4")]
+    pub refused_files: ::prost::alloc::vec::Vec<ImportRefusal>,
+}
+impl ::prost::Name for ImportItemsResponse {
+    const NAME: &'static str = "ImportItemsResponse";
+    const PACKAGE: &'static str = "hansard.v1";
+    fn full_name() -> ::prost::alloc::string::String {
+        "hansard.v1.ImportItemsResponse".into()
+    }
+    fn type_url() -> ::prost::alloc::string::String {
+        "/hansard.v1.ImportItemsResponse".into()
+    }
+}
+/// See EndImport.
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct EndImportRequest {
+    /// The idempotency key, unique per caller. Reuse it for every retry.
+    #[prost(string, tag = "1")]
+    pub request_id: ::prost::alloc::string::String,
+    /// The import's number.
+    #[prost(uint64, tag = "2")]
+    pub import_number: u64,
+    /// Cancels the import, instead of reporting it as complete.
+    #[prost(bool, tag = "3")]
+    pub cancel: bool,
+    /// What was imported, at most 16 counts.
+    #[prost(message, repeated, tag = "4")]
+    pub imported: ::prost::alloc::vec::Vec<ImportCount>,
+    /// What was left out, at most 64 counts.
+    #[prost(message, repeated, tag = "5")]
+    pub omitted: ::prost::alloc::vec::Vec<ImportCount>,
+}
+impl ::prost::Name for EndImportRequest {
+    const NAME: &'static str = "EndImportRequest";
+    const PACKAGE: &'static str = "hansard.v1";
+    fn full_name() -> ::prost::alloc::string::String {
+        "hansard.v1.EndImportRequest".into()
+    }
+    fn type_url() -> ::prost::alloc::string::String {
+        "/hansard.v1.EndImportRequest".into()
+    }
+}
+/// See EndImport.
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct EndImportResponse {
+    /// The ended import.
+    #[prost(message, optional, tag = "1")]
+    pub import: ::core::option::Option<Import>,
+}
+impl ::prost::Name for EndImportResponse {
+    const NAME: &'static str = "EndImportResponse";
+    const PACKAGE: &'static str = "hansard.v1";
+    fn full_name() -> ::prost::alloc::string::String {
+        "hansard.v1.EndImportResponse".into()
+    }
+    fn type_url() -> ::prost::alloc::string::String {
+        "/hansard.v1.EndImportResponse".into()
+    }
+}
+/// The state of an import.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, ::prost::Enumeration)]
+#[repr(i32)]
+pub enum ImportState {
+    /// Not set.
+    Unspecified = 0,
+    /// The import awaits approval.
+    Requested = 1,
+    /// The requester can write history until `expires`.
+    Approved = 2,
+    /// The requester has reported the import as complete.
+    Finished = 3,
+    /// The import was rejected or cancelled. History that was already written remains.
+    Cancelled = 4,
+    /// The approval has expired. History that was already written remains.
+    Expired = 5,
+}
+impl ImportState {
+    /// String value of the enum field names used in the ProtoBuf definition.
+    ///
+    /// The values are not transformed in any way and thus are considered stable
+    /// (if the ProtoBuf definition does not change) and safe for programmatic use.
+    pub fn as_str_name(&self) -> &'static str {
+        match self {
+            Self::Unspecified => "IMPORT_STATE_UNSPECIFIED",
+            Self::Requested => "IMPORT_STATE_REQUESTED",
+            Self::Approved => "IMPORT_STATE_APPROVED",
+            Self::Finished => "IMPORT_STATE_FINISHED",
+            Self::Cancelled => "IMPORT_STATE_CANCELLED",
+            Self::Expired => "IMPORT_STATE_EXPIRED",
+        }
+    }
+    /// Creates an enum from field names used in the ProtoBuf definition.
+    pub fn from_str_name(value: &str) -> ::core::option::Option<Self> {
+        match value {
+            "IMPORT_STATE_UNSPECIFIED" => Some(Self::Unspecified),
+            "IMPORT_STATE_REQUESTED" => Some(Self::Requested),
+            "IMPORT_STATE_APPROVED" => Some(Self::Approved),
+            "IMPORT_STATE_FINISHED" => Some(Self::Finished),
+            "IMPORT_STATE_CANCELLED" => Some(Self::Cancelled),
+            "IMPORT_STATE_EXPIRED" => Some(Self::Expired),
+            _ => None,
+        }
+    }
+}
+/// The kind of an imported item.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, ::prost::Enumeration)]
+#[repr(i32)]
+pub enum ImportItemKind {
+    /// Not set.
+    Unspecified = 0,
+    /// A message, or a reply if `target` is set. A reply to an unknown message becomes a plain message.
+    Message = 1,
+    /// A reaction to the message `target`.
+    Reaction = 2,
+    /// A pin of the message `target`.
+    Pin = 3,
+    /// Archives the room.
+    Archive = 4,
+}
+impl ImportItemKind {
+    /// String value of the enum field names used in the ProtoBuf definition.
+    ///
+    /// The values are not transformed in any way and thus are considered stable
+    /// (if the ProtoBuf definition does not change) and safe for programmatic use.
+    pub fn as_str_name(&self) -> &'static str {
+        match self {
+            Self::Unspecified => "IMPORT_ITEM_KIND_UNSPECIFIED",
+            Self::Message => "IMPORT_ITEM_KIND_MESSAGE",
+            Self::Reaction => "IMPORT_ITEM_KIND_REACTION",
+            Self::Pin => "IMPORT_ITEM_KIND_PIN",
+            Self::Archive => "IMPORT_ITEM_KIND_ARCHIVE",
+        }
+    }
+    /// Creates an enum from field names used in the ProtoBuf definition.
+    pub fn from_str_name(value: &str) -> ::core::option::Option<Self> {
+        match value {
+            "IMPORT_ITEM_KIND_UNSPECIFIED" => Some(Self::Unspecified),
+            "IMPORT_ITEM_KIND_MESSAGE" => Some(Self::Message),
+            "IMPORT_ITEM_KIND_REACTION" => Some(Self::Reaction),
+            "IMPORT_ITEM_KIND_PIN" => Some(Self::Pin),
+            "IMPORT_ITEM_KIND_ARCHIVE" => Some(Self::Archive),
+            _ => None,
+        }
+    }
+}
+/// Generated client implementations.
+pub mod import_service_client {
+    #![allow(
+        unused_variables,
+        dead_code,
+        missing_docs,
+        clippy::wildcard_imports,
+        clippy::let_unit_value,
+    )]
+    use tonic::codegen::*;
+    use tonic::codegen::http::Uri;
+    /// Imports history that Hansard did not witness. Only operators can call these methods. The methods that write history
+    /// work only for the operator who requested the import, and only between its approval and its end.
+    #[derive(Debug, Clone)]
+    pub struct ImportServiceClient<T> {
+        inner: tonic::client::Grpc<T>,
+    }
+    impl<T> ImportServiceClient<T>
+    where
+        T: tonic::client::GrpcService<tonic::body::Body>,
+        T::Error: Into<StdError>,
+        T::ResponseBody: Body<Data = Bytes> + std::marker::Send + 'static,
+        <T::ResponseBody as Body>::Error: Into<StdError> + std::marker::Send,
+    {
+        pub fn new(inner: T) -> Self {
+            let inner = tonic::client::Grpc::new(inner);
+            Self { inner }
+        }
+        pub fn with_origin(inner: T, origin: Uri) -> Self {
+            let inner = tonic::client::Grpc::with_origin(inner, origin);
+            Self { inner }
+        }
+        pub fn with_interceptor<F>(
+            inner: T,
+            interceptor: F,
+        ) -> ImportServiceClient<InterceptedService<T, F>>
+        where
+            F: tonic::service::Interceptor,
+            T::ResponseBody: Default,
+            T: tonic::codegen::Service<
+                http::Request<tonic::body::Body>,
+                Response = http::Response<
+                    <T as tonic::client::GrpcService<tonic::body::Body>>::ResponseBody,
+                >,
+            >,
+            <T as tonic::codegen::Service<
+                http::Request<tonic::body::Body>,
+            >>::Error: Into<StdError> + std::marker::Send + std::marker::Sync,
+        {
+            ImportServiceClient::new(InterceptedService::new(inner, interceptor))
+        }
+        /// Compress requests with the given encoding.
+        ///
+        /// This requires the server to support it otherwise it might respond with an
+        /// error.
+        #[must_use]
+        pub fn send_compressed(mut self, encoding: CompressionEncoding) -> Self {
+            self.inner = self.inner.send_compressed(encoding);
+            self
+        }
+        /// Enable decompressing responses.
+        #[must_use]
+        pub fn accept_compressed(mut self, encoding: CompressionEncoding) -> Self {
+            self.inner = self.inner.accept_compressed(encoding);
+            self
+        }
+        /// Limits the maximum size of a decoded message.
+        ///
+        /// Default: `4MB`
+        #[must_use]
+        pub fn max_decoding_message_size(mut self, limit: usize) -> Self {
+            self.inner = self.inner.max_decoding_message_size(limit);
+            self
+        }
+        /// Limits the maximum size of an encoded message.
+        ///
+        /// Default: `usize::MAX`
+        #[must_use]
+        pub fn max_encoding_message_size(mut self, limit: usize) -> Self {
+            self.inner = self.inner.max_encoding_message_size(limit);
+            self
+        }
+        /// Requests an import, which another operator must approve.
+        pub async fn request_import(
+            &mut self,
+            request: impl tonic::IntoRequest<super::RequestImportRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::RequestImportResponse>,
+            tonic::Status,
+        > {
+            self.inner
+                .ready()
+                .await
+                .map_err(|e| {
+                    tonic::Status::unknown(
+                        format!("Service was not ready: {}", e.into()),
+                    )
+                })?;
+            let codec = tonic_prost::ProstCodec::default();
+            let path = http::uri::PathAndQuery::from_static(
+                "/hansard.v1.ImportService/RequestImport",
+            );
+            let mut req = request.into_request();
+            req.extensions_mut()
+                .insert(GrpcMethod::new("hansard.v1.ImportService", "RequestImport"));
+            self.inner.unary(req, path, codec).await
+        }
+        /// Lists the imports, newest first. Records officers and auditors can call this too.
+        pub async fn list_imports(
+            &mut self,
+            request: impl tonic::IntoRequest<super::ListImportsRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::ListImportsResponse>,
+            tonic::Status,
+        > {
+            self.inner
+                .ready()
+                .await
+                .map_err(|e| {
+                    tonic::Status::unknown(
+                        format!("Service was not ready: {}", e.into()),
+                    )
+                })?;
+            let codec = tonic_prost::ProstCodec::default();
+            let path = http::uri::PathAndQuery::from_static(
+                "/hansard.v1.ImportService/ListImports",
+            );
+            let mut req = request.into_request();
+            req.extensions_mut()
+                .insert(GrpcMethod::new("hansard.v1.ImportService", "ListImports"));
+            self.inner.unary(req, path, codec).await
+        }
+        /// Creates locked accounts for authors who have no account. Repeating the call returns the same accounts.
+        pub async fn import_users(
+            &mut self,
+            request: impl tonic::IntoRequest<super::ImportUsersRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::ImportUsersResponse>,
+            tonic::Status,
+        > {
+            self.inner
+                .ready()
+                .await
+                .map_err(|e| {
+                    tonic::Status::unknown(
+                        format!("Service was not ready: {}", e.into()),
+                    )
+                })?;
+            let codec = tonic_prost::ProstCodec::default();
+            let path = http::uri::PathAndQuery::from_static(
+                "/hansard.v1.ImportService/ImportUsers",
+            );
+            let mut req = request.into_request();
+            req.extensions_mut()
+                .insert(GrpcMethod::new("hansard.v1.ImportService", "ImportUsers"));
+            self.inner.unary(req, path, codec).await
+        }
+        /// Creates the room for a conversation, or returns the room that an earlier call created.
+        pub async fn import_room(
+            &mut self,
+            request: impl tonic::IntoRequest<super::ImportRoomRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::ImportRoomResponse>,
+            tonic::Status,
+        > {
+            self.inner
+                .ready()
+                .await
+                .map_err(|e| {
+                    tonic::Status::unknown(
+                        format!("Service was not ready: {}", e.into()),
+                    )
+                })?;
+            let codec = tonic_prost::ProstCodec::default();
+            let path = http::uri::PathAndQuery::from_static(
+                "/hansard.v1.ImportService/ImportRoom",
+            );
+            let mut req = request.into_request();
+            req.extensions_mut()
+                .insert(GrpcMethod::new("hansard.v1.ImportService", "ImportRoom"));
+            self.inner.unary(req, path, codec).await
+        }
+        /// Appends items to an imported room, in order. Items that the room already has are skipped.
+        pub async fn import_items(
+            &mut self,
+            request: impl tonic::IntoRequest<super::ImportItemsRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::ImportItemsResponse>,
+            tonic::Status,
+        > {
+            self.inner
+                .ready()
+                .await
+                .map_err(|e| {
+                    tonic::Status::unknown(
+                        format!("Service was not ready: {}", e.into()),
+                    )
+                })?;
+            let codec = tonic_prost::ProstCodec::default();
+            let path = http::uri::PathAndQuery::from_static(
+                "/hansard.v1.ImportService/ImportItems",
+            );
+            let mut req = request.into_request();
+            req.extensions_mut()
+                .insert(GrpcMethod::new("hansard.v1.ImportService", "ImportItems"));
+            self.inner.unary(req, path, codec).await
+        }
+        /// Ends an import and records its result. Any operator can cancel an import.
+        pub async fn end_import(
+            &mut self,
+            request: impl tonic::IntoRequest<super::EndImportRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::EndImportResponse>,
+            tonic::Status,
+        > {
+            self.inner
+                .ready()
+                .await
+                .map_err(|e| {
+                    tonic::Status::unknown(
+                        format!("Service was not ready: {}", e.into()),
+                    )
+                })?;
+            let codec = tonic_prost::ProstCodec::default();
+            let path = http::uri::PathAndQuery::from_static(
+                "/hansard.v1.ImportService/EndImport",
+            );
+            let mut req = request.into_request();
+            req.extensions_mut()
+                .insert(GrpcMethod::new("hansard.v1.ImportService", "EndImport"));
+            self.inner.unary(req, path, codec).await
+        }
+    }
+}
+/// Generated server implementations.
+pub mod import_service_server {
+    #![allow(
+        unused_variables,
+        dead_code,
+        missing_docs,
+        clippy::wildcard_imports,
+        clippy::let_unit_value,
+    )]
+    use tonic::codegen::*;
+    /// Generated trait containing gRPC methods that should be implemented for use with ImportServiceServer.
+    #[async_trait]
+    pub trait ImportService: std::marker::Send + std::marker::Sync + 'static {
+        /// Requests an import, which another operator must approve.
+        async fn request_import(
+            &self,
+            request: tonic::Request<super::RequestImportRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::RequestImportResponse>,
+            tonic::Status,
+        >;
+        /// Lists the imports, newest first. Records officers and auditors can call this too.
+        async fn list_imports(
+            &self,
+            request: tonic::Request<super::ListImportsRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::ListImportsResponse>,
+            tonic::Status,
+        >;
+        /// Creates locked accounts for authors who have no account. Repeating the call returns the same accounts.
+        async fn import_users(
+            &self,
+            request: tonic::Request<super::ImportUsersRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::ImportUsersResponse>,
+            tonic::Status,
+        >;
+        /// Creates the room for a conversation, or returns the room that an earlier call created.
+        async fn import_room(
+            &self,
+            request: tonic::Request<super::ImportRoomRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::ImportRoomResponse>,
+            tonic::Status,
+        >;
+        /// Appends items to an imported room, in order. Items that the room already has are skipped.
+        async fn import_items(
+            &self,
+            request: tonic::Request<super::ImportItemsRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::ImportItemsResponse>,
+            tonic::Status,
+        >;
+        /// Ends an import and records its result. Any operator can cancel an import.
+        async fn end_import(
+            &self,
+            request: tonic::Request<super::EndImportRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::EndImportResponse>,
+            tonic::Status,
+        >;
+    }
+    /// Imports history that Hansard did not witness. Only operators can call these methods. The methods that write history
+    /// work only for the operator who requested the import, and only between its approval and its end.
+    #[derive(Debug)]
+    pub struct ImportServiceServer<T> {
+        inner: Arc<T>,
+        accept_compression_encodings: EnabledCompressionEncodings,
+        send_compression_encodings: EnabledCompressionEncodings,
+        max_decoding_message_size: Option<usize>,
+        max_encoding_message_size: Option<usize>,
+    }
+    impl<T> ImportServiceServer<T> {
+        pub fn new(inner: T) -> Self {
+            Self::from_arc(Arc::new(inner))
+        }
+        pub fn from_arc(inner: Arc<T>) -> Self {
+            Self {
+                inner,
+                accept_compression_encodings: Default::default(),
+                send_compression_encodings: Default::default(),
+                max_decoding_message_size: None,
+                max_encoding_message_size: None,
+            }
+        }
+        pub fn with_interceptor<F>(
+            inner: T,
+            interceptor: F,
+        ) -> InterceptedService<Self, F>
+        where
+            F: tonic::service::Interceptor,
+        {
+            InterceptedService::new(Self::new(inner), interceptor)
+        }
+        /// Enable decompressing requests with the given encoding.
+        #[must_use]
+        pub fn accept_compressed(mut self, encoding: CompressionEncoding) -> Self {
+            self.accept_compression_encodings.enable(encoding);
+            self
+        }
+        /// Compress responses with the given encoding, if the client supports it.
+        #[must_use]
+        pub fn send_compressed(mut self, encoding: CompressionEncoding) -> Self {
+            self.send_compression_encodings.enable(encoding);
+            self
+        }
+        /// Limits the maximum size of a decoded message.
+        ///
+        /// Default: `4MB`
+        #[must_use]
+        pub fn max_decoding_message_size(mut self, limit: usize) -> Self {
+            self.max_decoding_message_size = Some(limit);
+            self
+        }
+        /// Limits the maximum size of an encoded message.
+        ///
+        /// Default: `usize::MAX`
+        #[must_use]
+        pub fn max_encoding_message_size(mut self, limit: usize) -> Self {
+            self.max_encoding_message_size = Some(limit);
+            self
+        }
+    }
+    impl<T, B> tonic::codegen::Service<http::Request<B>> for ImportServiceServer<T>
+    where
+        T: ImportService,
+        B: Body + std::marker::Send + 'static,
+        B::Error: Into<StdError> + std::marker::Send + 'static,
+    {
+        type Response = http::Response<tonic::body::Body>;
+        type Error = std::convert::Infallible;
+        type Future = BoxFuture<Self::Response, Self::Error>;
+        fn poll_ready(
+            &mut self,
+            _cx: &mut Context<'_>,
+        ) -> Poll<std::result::Result<(), Self::Error>> {
+            Poll::Ready(Ok(()))
+        }
+        fn call(&mut self, req: http::Request<B>) -> Self::Future {
+            match req.uri().path() {
+                "/hansard.v1.ImportService/RequestImport" => {
+                    #[allow(non_camel_case_types)]
+                    struct RequestImportSvc<T: ImportService>(pub Arc<T>);
+                    impl<
+                        T: ImportService,
+                    > tonic::server::UnaryService<super::RequestImportRequest>
+                    for RequestImportSvc<T> {
+                        type Response = super::RequestImportResponse;
+                        type Future = BoxFuture<
+                            tonic::Response<Self::Response>,
+                            tonic::Status,
+                        >;
+                        fn call(
+                            &mut self,
+                            request: tonic::Request<super::RequestImportRequest>,
+                        ) -> Self::Future {
+                            let inner = Arc::clone(&self.0);
+                            let fut = async move {
+                                <T as ImportService>::request_import(&inner, request).await
+                            };
+                            Box::pin(fut)
+                        }
+                    }
+                    let accept_compression_encodings = self.accept_compression_encodings;
+                    let send_compression_encodings = self.send_compression_encodings;
+                    let max_decoding_message_size = self.max_decoding_message_size;
+                    let max_encoding_message_size = self.max_encoding_message_size;
+                    let inner = self.inner.clone();
+                    let fut = async move {
+                        let method = RequestImportSvc(inner);
+                        let codec = tonic_prost::ProstCodec::default();
+                        let mut grpc = tonic::server::Grpc::new(codec)
+                            .apply_compression_config(
+                                accept_compression_encodings,
+                                send_compression_encodings,
+                            )
+                            .apply_max_message_size_config(
+                                max_decoding_message_size,
+                                max_encoding_message_size,
+                            );
+                        let res = grpc.unary(method, req).await;
+                        Ok(res)
+                    };
+                    Box::pin(fut)
+                }
+                "/hansard.v1.ImportService/ListImports" => {
+                    #[allow(non_camel_case_types)]
+                    struct ListImportsSvc<T: ImportService>(pub Arc<T>);
+                    impl<
+                        T: ImportService,
+                    > tonic::server::UnaryService<super::ListImportsRequest>
+                    for ListImportsSvc<T> {
+                        type Response = super::ListImportsResponse;
+                        type Future = BoxFuture<
+                            tonic::Response<Self::Response>,
+                            tonic::Status,
+                        >;
+                        fn call(
+                            &mut self,
+                            request: tonic::Request<super::ListImportsRequest>,
+                        ) -> Self::Future {
+                            let inner = Arc::clone(&self.0);
+                            let fut = async move {
+                                <T as ImportService>::list_imports(&inner, request).await
+                            };
+                            Box::pin(fut)
+                        }
+                    }
+                    let accept_compression_encodings = self.accept_compression_encodings;
+                    let send_compression_encodings = self.send_compression_encodings;
+                    let max_decoding_message_size = self.max_decoding_message_size;
+                    let max_encoding_message_size = self.max_encoding_message_size;
+                    let inner = self.inner.clone();
+                    let fut = async move {
+                        let method = ListImportsSvc(inner);
+                        let codec = tonic_prost::ProstCodec::default();
+                        let mut grpc = tonic::server::Grpc::new(codec)
+                            .apply_compression_config(
+                                accept_compression_encodings,
+                                send_compression_encodings,
+                            )
+                            .apply_max_message_size_config(
+                                max_decoding_message_size,
+                                max_encoding_message_size,
+                            );
+                        let res = grpc.unary(method, req).await;
+                        Ok(res)
+                    };
+                    Box::pin(fut)
+                }
+                "/hansard.v1.ImportService/ImportUsers" => {
+                    #[allow(non_camel_case_types)]
+                    struct ImportUsersSvc<T: ImportService>(pub Arc<T>);
+                    impl<
+                        T: ImportService,
+                    > tonic::server::UnaryService<super::ImportUsersRequest>
+                    for ImportUsersSvc<T> {
+                        type Response = super::ImportUsersResponse;
+                        type Future = BoxFuture<
+                            tonic::Response<Self::Response>,
+                            tonic::Status,
+                        >;
+                        fn call(
+                            &mut self,
+                            request: tonic::Request<super::ImportUsersRequest>,
+                        ) -> Self::Future {
+                            let inner = Arc::clone(&self.0);
+                            let fut = async move {
+                                <T as ImportService>::import_users(&inner, request).await
+                            };
+                            Box::pin(fut)
+                        }
+                    }
+                    let accept_compression_encodings = self.accept_compression_encodings;
+                    let send_compression_encodings = self.send_compression_encodings;
+                    let max_decoding_message_size = self.max_decoding_message_size;
+                    let max_encoding_message_size = self.max_encoding_message_size;
+                    let inner = self.inner.clone();
+                    let fut = async move {
+                        let method = ImportUsersSvc(inner);
+                        let codec = tonic_prost::ProstCodec::default();
+                        let mut grpc = tonic::server::Grpc::new(codec)
+                            .apply_compression_config(
+                                accept_compression_encodings,
+                                send_compression_encodings,
+                            )
+                            .apply_max_message_size_config(
+                                max_decoding_message_size,
+                                max_encoding_message_size,
+                            );
+                        let res = grpc.unary(method, req).await;
+                        Ok(res)
+                    };
+                    Box::pin(fut)
+                }
+                "/hansard.v1.ImportService/ImportRoom" => {
+                    #[allow(non_camel_case_types)]
+                    struct ImportRoomSvc<T: ImportService>(pub Arc<T>);
+                    impl<
+                        T: ImportService,
+                    > tonic::server::UnaryService<super::ImportRoomRequest>
+                    for ImportRoomSvc<T> {
+                        type Response = super::ImportRoomResponse;
+                        type Future = BoxFuture<
+                            tonic::Response<Self::Response>,
+                            tonic::Status,
+                        >;
+                        fn call(
+                            &mut self,
+                            request: tonic::Request<super::ImportRoomRequest>,
+                        ) -> Self::Future {
+                            let inner = Arc::clone(&self.0);
+                            let fut = async move {
+                                <T as ImportService>::import_room(&inner, request).await
+                            };
+                            Box::pin(fut)
+                        }
+                    }
+                    let accept_compression_encodings = self.accept_compression_encodings;
+                    let send_compression_encodings = self.send_compression_encodings;
+                    let max_decoding_message_size = self.max_decoding_message_size;
+                    let max_encoding_message_size = self.max_encoding_message_size;
+                    let inner = self.inner.clone();
+                    let fut = async move {
+                        let method = ImportRoomSvc(inner);
+                        let codec = tonic_prost::ProstCodec::default();
+                        let mut grpc = tonic::server::Grpc::new(codec)
+                            .apply_compression_config(
+                                accept_compression_encodings,
+                                send_compression_encodings,
+                            )
+                            .apply_max_message_size_config(
+                                max_decoding_message_size,
+                                max_encoding_message_size,
+                            );
+                        let res = grpc.unary(method, req).await;
+                        Ok(res)
+                    };
+                    Box::pin(fut)
+                }
+                "/hansard.v1.ImportService/ImportItems" => {
+                    #[allow(non_camel_case_types)]
+                    struct ImportItemsSvc<T: ImportService>(pub Arc<T>);
+                    impl<
+                        T: ImportService,
+                    > tonic::server::UnaryService<super::ImportItemsRequest>
+                    for ImportItemsSvc<T> {
+                        type Response = super::ImportItemsResponse;
+                        type Future = BoxFuture<
+                            tonic::Response<Self::Response>,
+                            tonic::Status,
+                        >;
+                        fn call(
+                            &mut self,
+                            request: tonic::Request<super::ImportItemsRequest>,
+                        ) -> Self::Future {
+                            let inner = Arc::clone(&self.0);
+                            let fut = async move {
+                                <T as ImportService>::import_items(&inner, request).await
+                            };
+                            Box::pin(fut)
+                        }
+                    }
+                    let accept_compression_encodings = self.accept_compression_encodings;
+                    let send_compression_encodings = self.send_compression_encodings;
+                    let max_decoding_message_size = self.max_decoding_message_size;
+                    let max_encoding_message_size = self.max_encoding_message_size;
+                    let inner = self.inner.clone();
+                    let fut = async move {
+                        let method = ImportItemsSvc(inner);
+                        let codec = tonic_prost::ProstCodec::default();
+                        let mut grpc = tonic::server::Grpc::new(codec)
+                            .apply_compression_config(
+                                accept_compression_encodings,
+                                send_compression_encodings,
+                            )
+                            .apply_max_message_size_config(
+                                max_decoding_message_size,
+                                max_encoding_message_size,
+                            );
+                        let res = grpc.unary(method, req).await;
+                        Ok(res)
+                    };
+                    Box::pin(fut)
+                }
+                "/hansard.v1.ImportService/EndImport" => {
+                    #[allow(non_camel_case_types)]
+                    struct EndImportSvc<T: ImportService>(pub Arc<T>);
+                    impl<
+                        T: ImportService,
+                    > tonic::server::UnaryService<super::EndImportRequest>
+                    for EndImportSvc<T> {
+                        type Response = super::EndImportResponse;
+                        type Future = BoxFuture<
+                            tonic::Response<Self::Response>,
+                            tonic::Status,
+                        >;
+                        fn call(
+                            &mut self,
+                            request: tonic::Request<super::EndImportRequest>,
+                        ) -> Self::Future {
+                            let inner = Arc::clone(&self.0);
+                            let fut = async move {
+                                <T as ImportService>::end_import(&inner, request).await
+                            };
+                            Box::pin(fut)
+                        }
+                    }
+                    let accept_compression_encodings = self.accept_compression_encodings;
+                    let send_compression_encodings = self.send_compression_encodings;
+                    let max_decoding_message_size = self.max_decoding_message_size;
+                    let max_encoding_message_size = self.max_encoding_message_size;
+                    let inner = self.inner.clone();
+                    let fut = async move {
+                        let method = EndImportSvc(inner);
+                        let codec = tonic_prost::ProstCodec::default();
+                        let mut grpc = tonic::server::Grpc::new(codec)
+                            .apply_compression_config(
+                                accept_compression_encodings,
+                                send_compression_encodings,
+                            )
+                            .apply_max_message_size_config(
+                                max_decoding_message_size,
+                                max_encoding_message_size,
+                            );
+                        let res = grpc.unary(method, req).await;
+                        Ok(res)
+                    };
+                    Box::pin(fut)
+                }
+                _ => {
+                    Box::pin(async move {
+                        let mut response = http::Response::new(
+                            tonic::body::Body::default(),
+                        );
+                        let headers = response.headers_mut();
+                        headers
+                            .insert(
+                                tonic::Status::GRPC_STATUS,
+                                (tonic::Code::Unimplemented as i32).into(),
+                            );
+                        headers
+                            .insert(
+                                http::header::CONTENT_TYPE,
+                                tonic::metadata::GRPC_CONTENT_TYPE,
+                            );
+                        Ok(response)
+                    })
+                }
+            }
+        }
+    }
+    impl<T> Clone for ImportServiceServer<T> {
+        fn clone(&self) -> Self {
+            let inner = self.inner.clone();
+            Self {
+                inner,
+                accept_compression_encodings: self.accept_compression_encodings,
+                send_compression_encodings: self.send_compression_encodings,
+                max_decoding_message_size: self.max_decoding_message_size,
+                max_encoding_message_size: self.max_encoding_message_size,
+            }
+        }
+    }
+    /// Generated gRPC service name
+    pub const SERVICE_NAME: &str = "hansard.v1.ImportService";
+    impl<T> tonic::server::NamedService for ImportServiceServer<T> {
+        const NAME: &'static str = SERVICE_NAME;
+    }
+}
 /// A means of authentication. The server stores only what it needs for verification, never the secret.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct Credential {
@@ -14725,6 +16038,10 @@ pub struct Act {
     /// Accompanies `set_office`. See SetOfficeRequest.strict.
     #[prost(bool, optional, tag = "11")]
     pub strict: ::core::option::Option<bool>,
+    /// Set instead of `what` for an import. See ImportService.RequestImport. Users other than operators and records
+    /// officers see only its `source`.
+    #[prost(message, optional, tag = "12")]
+    pub import_manifest: ::core::option::Option<ImportManifest>,
 }
 impl ::prost::Name for Act {
     const NAME: &'static str = "Act";

@@ -24,5 +24,6 @@
     ("google/protobuf/timestamp.proto", include_str!("../../known/google/protobuf/timestamp.proto")),
     ("hansard/v1/draft.proto", include_str!("../../proto/hansard/v1/draft.proto")),
     ("hansard/v1/hook.proto", include_str!("../../proto/hansard/v1/hook.proto")),
+    ("hansard/v1/import.proto", include_str!("../../proto/hansard/v1/import.proto")),
     ("hansard/v1/preview.proto", include_str!("../../proto/hansard/v1/preview.proto")),
 ]

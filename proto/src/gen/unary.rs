@@ -323,6 +323,30 @@ impl Unary for v1::ListEmojiRequest {
     type Response = v1::ListEmojiResponse;
     const PATH: &'static str = "hansard.v1.PersonService/ListEmoji";
 }
+impl Unary for v1::RequestImportRequest {
+    type Response = v1::RequestImportResponse;
+    const PATH: &'static str = "hansard.v1.ImportService/RequestImport";
+}
+impl Unary for v1::ListImportsRequest {
+    type Response = v1::ListImportsResponse;
+    const PATH: &'static str = "hansard.v1.ImportService/ListImports";
+}
+impl Unary for v1::ImportUsersRequest {
+    type Response = v1::ImportUsersResponse;
+    const PATH: &'static str = "hansard.v1.ImportService/ImportUsers";
+}
+impl Unary for v1::ImportRoomRequest {
+    type Response = v1::ImportRoomResponse;
+    const PATH: &'static str = "hansard.v1.ImportService/ImportRoom";
+}
+impl Unary for v1::ImportItemsRequest {
+    type Response = v1::ImportItemsResponse;
+    const PATH: &'static str = "hansard.v1.ImportService/ImportItems";
+}
+impl Unary for v1::EndImportRequest {
+    type Response = v1::EndImportResponse;
+    const PATH: &'static str = "hansard.v1.ImportService/EndImport";
+}
 impl Unary for v1::GetAccountRequest {
     type Response = v1::GetAccountResponse;
     const PATH: &'static str = "hansard.v1.AccountService/GetAccount";

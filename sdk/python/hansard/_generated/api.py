@@ -16,6 +16,109 @@ class Api:
     def __init__(self, caller: Caller) -> None:
         self._caller = caller
 
+    async def request_import(
+        self, *, request_id: str | None = None, manifest: v1.ImportManifest | None = None
+    ) -> v1.RequestImportResponse:
+        """Requests an import, which another operator must approve."""
+        return await self._caller.call(
+            "hansard.v1.ImportService/RequestImport",
+            v1.RequestImportRequest,
+            v1.RequestImportResponse,
+            {"request_id": request_id, "manifest": manifest},
+        )
+
+    async def list_imports(
+        self, *, page_size: int | None = None, page_token: str | None = None
+    ) -> v1.ListImportsResponse:
+        """Lists the imports, newest first. Records officers and auditors can call this too."""
+        return await self._caller.call(
+            "hansard.v1.ImportService/ListImports",
+            v1.ListImportsRequest,
+            v1.ListImportsResponse,
+            {"page_size": page_size, "page_token": page_token},
+        )
+
+    async def import_users(
+        self, *, import_number: int | None = None, users: list[v1.ImportedUser] | None = None
+    ) -> v1.ImportUsersResponse:
+        """Creates locked accounts for authors who have no account. Repeating the call returns the same accounts."""
+        return await self._caller.call(
+            "hansard.v1.ImportService/ImportUsers",
+            v1.ImportUsersRequest,
+            v1.ImportUsersResponse,
+            {"import_number": import_number, "users": users},
+        )
+
+    async def import_room(
+        self,
+        *,
+        import_number: int | None = None,
+        conversation: str | None = None,
+        visibility: v1.Visibility | None = None,
+        group_dm: bool | None = None,
+        name: str | None = None,
+        topic: str | None = None,
+        home: str | None = None,
+        members: list[v1.ImportedMember] | None = None,
+        created: Timestamp | datetime | None = None,
+    ) -> v1.ImportRoomResponse:
+        """Creates the room for a conversation, or returns the room that an earlier call created."""
+        return await self._caller.call(
+            "hansard.v1.ImportService/ImportRoom",
+            v1.ImportRoomRequest,
+            v1.ImportRoomResponse,
+            {
+                "import_number": import_number,
+                "conversation": conversation,
+                "visibility": visibility,
+                "group_dm": group_dm,
+                "name": name,
+                "topic": topic,
+                "home": home,
+                "members": members,
+                "created": created,
+            },
+        )
+
+    async def import_items(
+        self,
+        *,
+        import_number: int | None = None,
+        room: str | None = None,
+        items: list[v1.ImportItem] | None = None,
+        dry_run: bool | None = None,
+    ) -> v1.ImportItemsResponse:
+        """Appends items to an imported room, in order. Items that the room already has are skipped."""
+        return await self._caller.call(
+            "hansard.v1.ImportService/ImportItems",
+            v1.ImportItemsRequest,
+            v1.ImportItemsResponse,
+            {"import_number": import_number, "room": room, "items": items, "dry_run": dry_run},
+        )
+
+    async def end_import(
+        self,
+        *,
+        request_id: str | None = None,
+        import_number: int | None = None,
+        cancel: bool | None = None,
+        imported: list[v1.ImportCount] | None = None,
+        omitted: list[v1.ImportCount] | None = None,
+    ) -> v1.EndImportResponse:
+        """Ends an import and records its result. Any operator can cancel an import."""
+        return await self._caller.call(
+            "hansard.v1.ImportService/EndImport",
+            v1.EndImportRequest,
+            v1.EndImportResponse,
+            {
+                "request_id": request_id,
+                "import_number": import_number,
+                "cancel": cancel,
+                "imported": imported,
+                "omitted": omitted,
+            },
+        )
+
     async def get_people(self, *, ids: list[str] | None = None) -> v1.GetPeopleResponse:
         """Returns the users with the given ids. Unknown ids are omitted. A session that has called SyncRooms then
         receives an `own_change` frame whenever one of their profiles changes."""

@@ -167,20 +167,22 @@ class ListHistoryResponse(_message.Message):
     def __init__(self, events: _Optional[_Iterable[_Union[_event_pb2.Event, _Mapping]]] = ..., gaps: _Optional[_Iterable[_Union[_event_pb2.Gap, _Mapping]]] = ..., from_seq: _Optional[int] = ..., to_seq: _Optional[int] = ..., head_seq: _Optional[int] = ..., staleness: _Optional[_Union[datetime.timedelta, _duration_pb2.Duration, _Mapping]] = ..., reactions: _Optional[_Iterable[_Union[MessageReactions, _Mapping]]] = ..., threads: _Optional[_Iterable[_Union[Thread, _Mapping]]] = ...) -> None: ...
 
 class Thread(_message.Message):
-    __slots__ = ("seq", "replies", "last_seq", "last_time", "people", "unread")
+    __slots__ = ("seq", "replies", "last_seq", "last_time", "people", "unread", "last_imported")
     SEQ_FIELD_NUMBER: _ClassVar[int]
     REPLIES_FIELD_NUMBER: _ClassVar[int]
     LAST_SEQ_FIELD_NUMBER: _ClassVar[int]
     LAST_TIME_FIELD_NUMBER: _ClassVar[int]
     PEOPLE_FIELD_NUMBER: _ClassVar[int]
     UNREAD_FIELD_NUMBER: _ClassVar[int]
+    LAST_IMPORTED_FIELD_NUMBER: _ClassVar[int]
     seq: int
     replies: int
     last_seq: int
     last_time: _timestamp_pb2.Timestamp
     people: _containers.RepeatedScalarFieldContainer[str]
     unread: int
-    def __init__(self, seq: _Optional[int] = ..., replies: _Optional[int] = ..., last_seq: _Optional[int] = ..., last_time: _Optional[_Union[datetime.datetime, _timestamp_pb2.Timestamp, _Mapping]] = ..., people: _Optional[_Iterable[str]] = ..., unread: _Optional[int] = ...) -> None: ...
+    last_imported: bool
+    def __init__(self, seq: _Optional[int] = ..., replies: _Optional[int] = ..., last_seq: _Optional[int] = ..., last_time: _Optional[_Union[datetime.datetime, _timestamp_pb2.Timestamp, _Mapping]] = ..., people: _Optional[_Iterable[str]] = ..., unread: _Optional[int] = ..., last_imported: bool = ...) -> None: ...
 
 class ListThreadRequest(_message.Message):
     __slots__ = ("room", "root_seq", "after_seq", "before_seq", "page_size")

@@ -35,7 +35,7 @@ ROOM_FILTER_PUBLIC: RoomFilter
 ROOM_FILTER_INVITED: RoomFilter
 
 class Room(_message.Message):
-    __slots__ = ("id", "name", "topic", "visibility", "head_seq", "created", "members", "role", "peer", "hidden", "invited", "closed", "home", "notify", "outside", "origin", "as_of", "group_talk", "peers", "archived", "history_shared", "posting_restricted", "confined", "awaits_message")
+    __slots__ = ("id", "name", "topic", "visibility", "head_seq", "created", "members", "role", "peer", "hidden", "invited", "closed", "home", "notify", "outside", "origin", "as_of", "group_talk", "peers", "archived", "history_shared", "posting_restricted", "confined", "awaits_message", "joined_by_import")
     ID_FIELD_NUMBER: _ClassVar[int]
     NAME_FIELD_NUMBER: _ClassVar[int]
     TOPIC_FIELD_NUMBER: _ClassVar[int]
@@ -60,6 +60,7 @@ class Room(_message.Message):
     POSTING_RESTRICTED_FIELD_NUMBER: _ClassVar[int]
     CONFINED_FIELD_NUMBER: _ClassVar[int]
     AWAITS_MESSAGE_FIELD_NUMBER: _ClassVar[int]
+    JOINED_BY_IMPORT_FIELD_NUMBER: _ClassVar[int]
     id: str
     name: str
     topic: str
@@ -84,7 +85,8 @@ class Room(_message.Message):
     posting_restricted: bool
     confined: _containers.RepeatedScalarFieldContainer[str]
     awaits_message: bool
-    def __init__(self, id: _Optional[str] = ..., name: _Optional[str] = ..., topic: _Optional[str] = ..., visibility: _Optional[_Union[_event_pb2.Visibility, str]] = ..., head_seq: _Optional[int] = ..., created: _Optional[_Union[datetime.datetime, _timestamp_pb2.Timestamp, _Mapping]] = ..., members: _Optional[int] = ..., role: _Optional[_Union[_event_pb2.Role, str]] = ..., peer: _Optional[str] = ..., hidden: bool = ..., invited: _Optional[_Union[_event_pb2.Role, str]] = ..., closed: bool = ..., home: _Optional[str] = ..., notify: _Optional[_Union[RoomNotify, str]] = ..., outside: bool = ..., origin: _Optional[str] = ..., as_of: _Optional[_Union[datetime.datetime, _timestamp_pb2.Timestamp, _Mapping]] = ..., group_talk: bool = ..., peers: _Optional[_Iterable[str]] = ..., archived: bool = ..., history_shared: bool = ..., posting_restricted: bool = ..., confined: _Optional[_Iterable[str]] = ..., awaits_message: bool = ...) -> None: ...
+    joined_by_import: bool
+    def __init__(self, id: _Optional[str] = ..., name: _Optional[str] = ..., topic: _Optional[str] = ..., visibility: _Optional[_Union[_event_pb2.Visibility, str]] = ..., head_seq: _Optional[int] = ..., created: _Optional[_Union[datetime.datetime, _timestamp_pb2.Timestamp, _Mapping]] = ..., members: _Optional[int] = ..., role: _Optional[_Union[_event_pb2.Role, str]] = ..., peer: _Optional[str] = ..., hidden: bool = ..., invited: _Optional[_Union[_event_pb2.Role, str]] = ..., closed: bool = ..., home: _Optional[str] = ..., notify: _Optional[_Union[RoomNotify, str]] = ..., outside: bool = ..., origin: _Optional[str] = ..., as_of: _Optional[_Union[datetime.datetime, _timestamp_pb2.Timestamp, _Mapping]] = ..., group_talk: bool = ..., peers: _Optional[_Iterable[str]] = ..., archived: bool = ..., history_shared: bool = ..., posting_restricted: bool = ..., confined: _Optional[_Iterable[str]] = ..., awaits_message: bool = ..., joined_by_import: bool = ...) -> None: ...
 
 class Member(_message.Message):
     __slots__ = ("person", "role", "since_seq")

@@ -16,7 +16,7 @@ import type { Message } from "@bufbuild/protobuf";
  * Describes the file hansard/v1/event.proto.
  */
 export const file_hansard_v1_event: GenFile = /*@__PURE__*/
-  fileDesc("ChZoYW5zYXJkL3YxL2V2ZW50LnByb3RvEgpoYW5zYXJkLnYxIpEHCgVFdmVudBIMCgRyb29tGAEgASgJEgsKA3NlcRgCIAEoBBIoCgR0aW1lGAMgASgLMhouZ29vZ2xlLnByb3RvYnVmLlRpbWVzdGFtcBIMCgRraW5kGAQgASgJEg4KBnNlbmRlchgFIAEoCRIMCgR0ZXh0GAYgASgJEhIKCnRhcmdldF9zZXEYByABKAQSDgoGcGVyc29uGAggASgJEh4KBHJvbGUYCSABKA4yEC5oYW5zYXJkLnYxLlJvbGUSDAoEbmFtZRgKIAEoCRINCgV0b3BpYxgLIAEoCRIqCgp2aXNpYmlsaXR5GAwgASgOMhYuaGFuc2FyZC52MS5WaXNpYmlsaXR5Eg4KBnJlYXNvbhgNIAEoCRIWCg5jaGFuZ2VkX2J5X3NlcRgOIAEoBBIQCghyZWFjdGlvbhgPIAEoCRISCgp0aHJlYWRfc2VxGBAgASgEEhAKCG1lbnRpb25zGBEgAygJEhMKC21lbnRpb25fYWxsGBIgASgIEhYKDm1lbnRpb25fZ3JvdXBzGBMgAygJEhEKCWF1dG9tYXRpYxgUIAEoCBITCgtyZWxlYXNlZF9ieRgoIAEoCRIrCgd3cml0dGVuGCkgASgLMhouZ29vZ2xlLnByb3RvYnVmLlRpbWVzdGFtcBIRCglnb25lX3NlcXMYMiADKAQSHwoFZmlsZXMYMyADKAsyEC5oYW5zYXJkLnYxLkZpbGUSLQoMZmlsZV92ZXJkaWN0GDQgASgLMhcuaGFuc2FyZC52MS5GaWxlVmVyZGljdBIOCgZvcmlnaW4YNSABKAkSDgoGYnJhbmNoGDYgASgJEicKA2R1ZRg3IAEoCzIaLmdvb2dsZS5wcm90b2J1Zi5UaW1lc3RhbXASDAoEY2FsbBg4IAEoCBIRCglyZWNvdmVyZWQYOSABKAgSEwoLbG9zdF9vZmZpY2UYOiABKAkSLgoKbG9zdF9zaW5jZRg7IAEoCzIaLmdvb2dsZS5wcm90b2J1Zi5UaW1lc3RhbXASJwoJaG9va19raW5kGDwgASgOMhQuaGFuc2FyZC52MS5Ib29rS2luZBIUCgxob29rX2NvbW1hbmQYPSABKAkSEQoJaG9va19ob3N0GD4gASgJEhQKDGFsc29faW5fcm9vbRg/IAEoCBIuCg1saW5rX3ByZXZpZXdzGEAgAygLMhcuaGFuc2FyZC52MS5MaW5rUHJldmlldyJtCgRGaWxlEgwKBG5hbWUYASABKAkSDQoFYnl0ZXMYAiABKAQSEgoKbWVkaWFfdHlwZRgDIAEoCRIOCgZzaGEyNTYYBCABKAkSJAoFc3RhdGUYBSABKA4yFS5oYW5zYXJkLnYxLkZpbGVTdGF0ZSKRAQoLRmlsZVZlcmRpY3QSDAoEZmlsZRgBIAEoDRIkCgVzdGF0ZRgCIAEoDjIVLmhhbnNhcmQudjEuRmlsZVN0YXRlEg8KB3NjYW5uZXIYAyABKAkSDQoFZm91bmQYBCABKAkSLgoKc2lnbmF0dXJlcxgFIAEoCzIaLmdvb2dsZS5wcm90b2J1Zi5UaW1lc3RhbXAiXAoDR2FwEgwKBHJvb20YASABKAkSEAoIZnJvbV9zZXEYAiABKAQSDgoGdG9fc2VxGAMgASgEEiUKBnJlYXNvbhgEIAEoDjIVLmhhbnNhcmQudjEuR2FwUmVhc29uKmwKCEhvb2tLaW5kEhkKFUhPT0tfS0lORF9VTlNQRUNJRklFRBAAEhYKEkhPT0tfS0lORF9JTkNPTUlORxABEhYKEkhPT0tfS0lORF9PVVRHT0lORxACEhUKEUhPT0tfS0lORF9DT01NQU5EEAMqigEKCUZpbGVTdGF0ZRIaChZGSUxFX1NUQVRFX1VOU1BFQ0lGSUVEEAASFgoSRklMRV9TVEFURV9XQUlUSU5HEAESFAoQRklMRV9TVEFURV9DTEVBThACEhcKE0ZJTEVfU1RBVEVfSU5GRUNURUQQAxIaChZGSUxFX1NUQVRFX1VOU0NBTk5BQkxFEAQqqAEKCUdhcFJlYXNvbhIaChZHQVBfUkVBU09OX1VOU1BFQ0lGSUVEEAASFwoTR0FQX1JFQVNPTl9XSVRISEVMRBABEiAKHEdBUF9SRUFTT05fQkVGT1JFX01FTUJFUlNISVAQAhIYChRHQVBfUkVBU09OX1JFVEVOVElPThADEhUKEUdBUF9SRUFTT05fRVJBU0VEEAQSEwoPR0FQX1JFQVNPTl9MT1NUEAUqTQoEUm9sZRIUChBST0xFX1VOU1BFQ0lGSUVEEAASDgoKUk9MRV9PV05FUhABEg8KC1JPTEVfTUVNQkVSEAISDgoKUk9MRV9HVUVTVBADKm4KClZpc2liaWxpdHkSGgoWVklTSUJJTElUWV9VTlNQRUNJRklFRBAAEhUKEVZJU0lCSUxJVFlfUFVCTElDEAESFgoSVklTSUJJTElUWV9QUklWQVRFEAISFQoRVklTSUJJTElUWV9ESVJFQ1QQA2IGcHJvdG8z", [file_google_protobuf_timestamp, file_hansard_v1_preview]);
+  fileDesc("ChZoYW5zYXJkL3YxL2V2ZW50LnByb3RvEgpoYW5zYXJkLnYxIrkHCgVFdmVudBIMCgRyb29tGAEgASgJEgsKA3NlcRgCIAEoBBIoCgR0aW1lGAMgASgLMhouZ29vZ2xlLnByb3RvYnVmLlRpbWVzdGFtcBIMCgRraW5kGAQgASgJEg4KBnNlbmRlchgFIAEoCRIMCgR0ZXh0GAYgASgJEhIKCnRhcmdldF9zZXEYByABKAQSDgoGcGVyc29uGAggASgJEh4KBHJvbGUYCSABKA4yEC5oYW5zYXJkLnYxLlJvbGUSDAoEbmFtZRgKIAEoCRINCgV0b3BpYxgLIAEoCRIqCgp2aXNpYmlsaXR5GAwgASgOMhYuaGFuc2FyZC52MS5WaXNpYmlsaXR5Eg4KBnJlYXNvbhgNIAEoCRIWCg5jaGFuZ2VkX2J5X3NlcRgOIAEoBBIQCghyZWFjdGlvbhgPIAEoCRISCgp0aHJlYWRfc2VxGBAgASgEEhAKCG1lbnRpb25zGBEgAygJEhMKC21lbnRpb25fYWxsGBIgASgIEhYKDm1lbnRpb25fZ3JvdXBzGBMgAygJEhEKCWF1dG9tYXRpYxgUIAEoCBITCgtyZWxlYXNlZF9ieRgoIAEoCRIrCgd3cml0dGVuGCkgASgLMhouZ29vZ2xlLnByb3RvYnVmLlRpbWVzdGFtcBIRCglnb25lX3NlcXMYMiADKAQSHwoFZmlsZXMYMyADKAsyEC5oYW5zYXJkLnYxLkZpbGUSLQoMZmlsZV92ZXJkaWN0GDQgASgLMhcuaGFuc2FyZC52MS5GaWxlVmVyZGljdBIOCgZvcmlnaW4YNSABKAkSDgoGYnJhbmNoGDYgASgJEicKA2R1ZRg3IAEoCzIaLmdvb2dsZS5wcm90b2J1Zi5UaW1lc3RhbXASDAoEY2FsbBg4IAEoCBIRCglyZWNvdmVyZWQYOSABKAgSEwoLbG9zdF9vZmZpY2UYOiABKAkSLgoKbG9zdF9zaW5jZRg7IAEoCzIaLmdvb2dsZS5wcm90b2J1Zi5UaW1lc3RhbXASJwoJaG9va19raW5kGDwgASgOMhQuaGFuc2FyZC52MS5Ib29rS2luZBIUCgxob29rX2NvbW1hbmQYPSABKAkSEQoJaG9va19ob3N0GD4gASgJEhQKDGFsc29faW5fcm9vbRg/IAEoCBIuCg1saW5rX3ByZXZpZXdzGEAgAygLMhcuaGFuc2FyZC52MS5MaW5rUHJldmlldxImCghpbXBvcnRlZBhBIAEoCzIULmhhbnNhcmQudjEuSW1wb3J0ZWQihwEKCEltcG9ydGVkEg4KBnNvdXJjZRgBIAEoCRIVCg1pbXBvcnRfbnVtYmVyGAIgASgEEhEKCXNvdXJjZV9pZBgDIAEoCRIVCg1zb3VyY2VfYXV0aG9yGAQgASgJEioKBmVkaXRlZBgFIAEoCzIaLmdvb2dsZS5wcm90b2J1Zi5UaW1lc3RhbXAibQoERmlsZRIMCgRuYW1lGAEgASgJEg0KBWJ5dGVzGAIgASgEEhIKCm1lZGlhX3R5cGUYAyABKAkSDgoGc2hhMjU2GAQgASgJEiQKBXN0YXRlGAUgASgOMhUuaGFuc2FyZC52MS5GaWxlU3RhdGUikQEKC0ZpbGVWZXJkaWN0EgwKBGZpbGUYASABKA0SJAoFc3RhdGUYAiABKA4yFS5oYW5zYXJkLnYxLkZpbGVTdGF0ZRIPCgdzY2FubmVyGAMgASgJEg0KBWZvdW5kGAQgASgJEi4KCnNpZ25hdHVyZXMYBSABKAsyGi5nb29nbGUucHJvdG9idWYuVGltZXN0YW1wIlwKA0dhcBIMCgRyb29tGAEgASgJEhAKCGZyb21fc2VxGAIgASgEEg4KBnRvX3NlcRgDIAEoBBIlCgZyZWFzb24YBCABKA4yFS5oYW5zYXJkLnYxLkdhcFJlYXNvbipsCghIb29rS2luZBIZChVIT09LX0tJTkRfVU5TUEVDSUZJRUQQABIWChJIT09LX0tJTkRfSU5DT01JTkcQARIWChJIT09LX0tJTkRfT1VUR09JTkcQAhIVChFIT09LX0tJTkRfQ09NTUFORBADKooBCglGaWxlU3RhdGUSGgoWRklMRV9TVEFURV9VTlNQRUNJRklFRBAAEhYKEkZJTEVfU1RBVEVfV0FJVElORxABEhQKEEZJTEVfU1RBVEVfQ0xFQU4QAhIXChNGSUxFX1NUQVRFX0lORkVDVEVEEAMSGgoWRklMRV9TVEFURV9VTlNDQU5OQUJMRRAEKqgBCglHYXBSZWFzb24SGgoWR0FQX1JFQVNPTl9VTlNQRUNJRklFRBAAEhcKE0dBUF9SRUFTT05fV0lUSEhFTEQQARIgChxHQVBfUkVBU09OX0JFRk9SRV9NRU1CRVJTSElQEAISGAoUR0FQX1JFQVNPTl9SRVRFTlRJT04QAxIVChFHQVBfUkVBU09OX0VSQVNFRBAEEhMKD0dBUF9SRUFTT05fTE9TVBAFKk0KBFJvbGUSFAoQUk9MRV9VTlNQRUNJRklFRBAAEg4KClJPTEVfT1dORVIQARIPCgtST0xFX01FTUJFUhACEg4KClJPTEVfR1VFU1QQAypuCgpWaXNpYmlsaXR5EhoKFlZJU0lCSUxJVFlfVU5TUEVDSUZJRUQQABIVChFWSVNJQklMSVRZX1BVQkxJQxABEhYKElZJU0lCSUxJVFlfUFJJVkFURRACEhUKEVZJU0lCSUxJVFlfRElSRUNUEANiBnByb3RvMw", [file_google_protobuf_timestamp, file_hansard_v1_preview]);
 
 /**
  * One entry of a room, identified by `(room, seq)`. Seqs are consecutive and start at 1, which is the room's creation.
@@ -54,7 +54,7 @@ export type Event = Message<"hansard.v1.Event"> & {
    * reaction, reaction_ended, pinned, unpinned, erased, expired, file_judged, file_released, closed, room_restored,
    * branch_linked, branch_rejoined, renamed, archived, unarchived, made_private, history_shared, history_unshared,
    * acknowledgement_asked, acknowledged, acknowledgement_reminded, posting_restricted, posting_opened, call_joined,
-   * hook_added, hook_rotated, hook_resumed, hook_removed, link_preview, link_preview_removed.
+   * hook_added, hook_rotated, hook_resumed, hook_removed, link_preview, link_preview_removed, imported.
    * Auditors also see scheduled, schedule_cancelled and schedule_failed.
    *
    * @generated from field: string kind = 4;
@@ -177,7 +177,7 @@ export type Event = Message<"hansard.v1.Event"> & {
   mentionGroups: string[];
 
   /**
-   * message: true if a program sent it, for example as an automatic reply.
+   * message: true if a program sent it, for example as an automatic reply. Also true for imported history.
    *
    * @generated from field: bool automatic = 20;
    */
@@ -191,7 +191,8 @@ export type Event = Message<"hansard.v1.Event"> & {
   releasedBy: string;
 
   /**
-   * If the content was held for review or recovered: when it was written. `time` is when it appeared in the room.
+   * If the content was held for review, recovered or imported: when it was written. `time` is when it appeared in the
+   * room.
    *
    * @generated from field: google.protobuf.Timestamp written = 41;
    */
@@ -305,6 +306,16 @@ export type Event = Message<"hansard.v1.Event"> & {
    * @generated from field: repeated hansard.v1.LinkPreview link_previews = 64;
    */
   linkPreviews: LinkPreview[];
+
+  /**
+   * Set if the event was imported from another messenger. `sender` and `written` are then the export's claims, which
+   * Hansard did not witness, and `time` is the time of the import. Absent once the message is deleted.
+   *
+   * imported: the import that the operator in `sender` began to write into this room.
+   *
+   * @generated from field: hansard.v1.Imported imported = 65;
+   */
+  imported?: Imported | undefined;
 };
 
 /**
@@ -313,6 +324,55 @@ export type Event = Message<"hansard.v1.Event"> & {
  */
 export const EventSchema: GenMessage<Event> = /*@__PURE__*/
   messageDesc(file_hansard_v1_event, 0);
+
+/**
+ * The origin of imported history.
+ *
+ * @generated from message hansard.v1.Imported
+ */
+export type Imported = Message<"hansard.v1.Imported"> & {
+  /**
+   * The messenger: `slack` or `mattermost`. Others may be added.
+   *
+   * @generated from field: string source = 1;
+   */
+  source: string;
+
+  /**
+   * The import's number. See ListImports.
+   *
+   * @generated from field: uint64 import_number = 2;
+   */
+  importNumber: bigint;
+
+  /**
+   * The message's id in the export. In an `imported` event, the export's SHA-256 in hexadecimal.
+   *
+   * @generated from field: string source_id = 3;
+   */
+  sourceId: string;
+
+  /**
+   * The author's id in the export.
+   *
+   * @generated from field: string source_author = 4;
+   */
+  sourceAuthor: string;
+
+  /**
+   * When the message was last edited in the other messenger. Absent if it was not edited.
+   *
+   * @generated from field: google.protobuf.Timestamp edited = 5;
+   */
+  edited?: Timestamp | undefined;
+};
+
+/**
+ * Describes the message hansard.v1.Imported.
+ * Use `create(ImportedSchema)` to create a new message.
+ */
+export const ImportedSchema: GenMessage<Imported> = /*@__PURE__*/
+  messageDesc(file_hansard_v1_event, 1);
 
 /**
  * An attachment. Routers serve it over HTTP at `/v1/files/ROOM/SEQ/N`, where N is its position in the message, starting
@@ -362,7 +422,7 @@ export type File = Message<"hansard.v1.File"> & {
  * Use `create(FileSchema)` to create a new message.
  */
 export const FileSchema: GenMessage<File> = /*@__PURE__*/
-  messageDesc(file_hansard_v1_event, 1);
+  messageDesc(file_hansard_v1_event, 2);
 
 /**
  * The result of a virus scan.
@@ -411,7 +471,7 @@ export type FileVerdict = Message<"hansard.v1.FileVerdict"> & {
  * Use `create(FileVerdictSchema)` to create a new message.
  */
 export const FileVerdictSchema: GenMessage<FileVerdict> = /*@__PURE__*/
-  messageDesc(file_hansard_v1_event, 2);
+  messageDesc(file_hansard_v1_event, 3);
 
 /**
  * A range of a room's seqs that is not delivered to this user.
@@ -453,7 +513,7 @@ export type Gap = Message<"hansard.v1.Gap"> & {
  * Use `create(GapSchema)` to create a new message.
  */
 export const GapSchema: GenMessage<Gap> = /*@__PURE__*/
-  messageDesc(file_hansard_v1_event, 3);
+  messageDesc(file_hansard_v1_event, 4);
 
 /**
  * The kind of a webhook.
