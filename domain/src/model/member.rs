@@ -87,7 +87,7 @@ impl Member {
 
     /// Whether the user left voluntarily. Such a user rejoins only by their own choice.
     pub fn has_left(&self) -> bool {
-        !self.is_current() && !self.removed
+        self.was_admitted() && !self.is_current() && !self.removed
     }
 
     pub fn sees(&self, seq: u64) -> bool {

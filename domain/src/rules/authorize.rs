@@ -253,10 +253,9 @@ fn deny_non_member(room: &Room, facts: &Facts<'_>) -> Refusal {
         Meeting::Ask => facts.level < TWO_PERSON_RULE,
         meeting => meeting.bars(),
     };
-    match facts.actor {
-        None if hidden => Refusal::RoomUnknown,
-        actor => non_member_refusal(room, actor),
-    }
+    // The former author of an imported channel has a membership row, but has never seen the room.
+    let knows_room = facts.actor.is_some_and(|member| member.was_admitted() || room.visibility == Visibility::Direct);
+    if hidden && !knows_room { Refusal::RoomUnknown } else { non_member_refusal(room, facts.actor) }
 }
 
 /// Applies the policy's verdict on the users that the action would bring together, and returns the rule to record.

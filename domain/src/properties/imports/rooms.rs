@@ -31,6 +31,15 @@ fn members_see_everything_and_former_authors_and_the_operator_nothing() {
     assert!(read::room_view(&world.rows, BOB, ROOM).unwrap().unwrap().joined_by_import);
 }
 
+#[test]
+fn invited_former_author_becomes_a_member_and_sees_no_earlier_entry() {
+    let mut world = imported_room();
+    assert_eq!(import(&mut world, 1, CID, MESSAGE, Content::text("old")), Ok(Some(4)));
+    let invite = Action::Invite { room: ROOM, person: CID, role: Role::Member };
+    assert_eq!(live(&mut world, ANN, invite, &Content::default()), Ok(5));
+    assert_eq!(world.seqs(CID), [5]);
+}
+
 // Promise barriers-hold.
 #[test]
 fn author_of_an_item_counts_as_a_former_member() {
