@@ -247,6 +247,8 @@ async fn import_follows_the_policy_and_sends_no_notifications() {
     let notifications = eli.ok("AccountService/ListNotifications", json!({}));
     assert!(list(&notifications["notifications"]).is_empty(), "{notifications}");
 
+    assert_eq!(import.room("research", "PUBLIC", &[silent(&alice)]).1, ["0 NOT_ALLOWED"], "the operator stays out");
+
     // Webhooks and previews follow the room in order, so an imported message would precede this one.
     rita.say(&room, &format!("/deploy http://{}/live", site.address));
     let deliveries = receiver.wait_until(|all| all.len() >= 2);

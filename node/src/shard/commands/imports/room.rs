@@ -137,6 +137,9 @@ impl Plan {
         }
         // If a barrier separates an author from a silent member, the author stays.
         known.sort_by_key(|(_, participant)| participant.is_silent);
+        // Otherwise the approval of one export would let its requester read what another export brought in.
+        let has_private_history = read::imported::room(rows, self.room)?.is_some_and(|room| room.messages > 0)
+            && read::room_state(rows, self.room)?.is_some_and(|room| room.visibility != Visibility::Public);
         let mut admissions = Vec::new();
         for (position, Participant { person, mut role, is_silent }) in known {
             let row = read::membership(rows, self.room, person)?;
@@ -146,6 +149,7 @@ impl Plan {
             let objection = match role {
                 None => None,
                 Some(_) if is_in_use => Some(Refusal::RoomInUse),
+                Some(_) if has_private_history && person == self.import.operator => Some(Refusal::NotAllowed),
                 Some(_) => self.turn.policy.admit_member(rows, person)?,
             };
             if let Some(refusal) = objection {
