@@ -156,6 +156,12 @@ impl Report {
             [kind.to_owned()].into_iter().chain(counts).collect::<Vec<_>>()
         });
         render::table(&["", "added", "already present", "edited", "refused"], rows)?;
+        if self.files.already_present > 0 {
+            print::line(
+                "\nA file counts as already present if its message is. If an earlier import left the file out, it is \
+                 still missing, so keep your copy.",
+            )?;
+        }
         print_rooms_without_members(&self.rooms_without_members)?;
         print_left_out(&self.left_out)?;
         let rows = self.refused.iter().map(|(refused, count)| {

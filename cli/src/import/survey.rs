@@ -192,6 +192,10 @@ impl Survey {
                 return Ok(());
             }
         }
+        if room.conversation.kind == ConversationKind::Direct && !room.conversation.topic.is_empty() {
+            self.omitted.add("direct_message_topics", "topics of direct messages", None);
+            room.conversation.topic.clear();
+        }
         self.rooms.push(room);
         Ok(())
     }
