@@ -1,5 +1,5 @@
-const CACHE = 'hansard-' + "abddee5b7a05";
-const FILES = ["/","/icon.svg","/assets/common-Bbau6Az9.js","/assets/common-DjFTB1uR.js","/assets/files-BbNSjmY5.js","/assets/index-Byk4ofSr.js","/assets/opening-Czg3IoAU.css","/assets/worker-BAbQV5xK.js"];
+const CACHE = 'hansard-' + "27a021b10d6e";
+const FILES = ["/","/icon.svg","/assets/common-BVuaNOmd.js","/assets/common-DIzgWwhX.js","/assets/files-D_1Nsimk.js","/assets/index-BHvxEcTt.js","/assets/opening-Cg9Dy3Em.css","/assets/worker-LbGnaYUX.js"];
 const WORDS = {"de":["/assets/words-de-C200dnKk.js"],"en":["/assets/words-en-DYSA97cC.js"]};
 const PRECACHED = [...FILES, ...(WORDS[location.search.slice(1)] ?? Object.values(WORDS).flat())];
 const TIMEOUT_MS = 4000;

@@ -1,1 +1,0 @@
-import{Bt as e,Er as t,I as n,Si as r,Wa as i,bi as a,cr as o,io as s,li as c,n as l,si as u,t as d,yi as f}from"./common-Bbau6Az9.js";var p=e.peek().language,m=f(p?[p]:navigator.languages);await r(m),t(sessionStorage.getItem(`hansard.token`)??void 0),addEventListener(`click`,c),i(),d(),n(),s(o(l,{}),document.body),navigator.serviceWorker?.register(u(a())).catch(()=>void 0);
