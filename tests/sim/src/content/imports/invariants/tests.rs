@@ -72,12 +72,14 @@ fn violated(change: impl FnOnce(&mut World)) -> Vec<String> {
     notes
         .rooms
         .insert(0, RoomNotes { id: "imported".to_owned(), expected, unacknowledged, live, unread: Some(unread) });
+    let is_ordinary = other_room.iter().all(|entry| entry.origin.is_none());
     let mut evidence = Evidence::default();
     for (id, entries) in [("imported", entries), ("other", other_room)] {
         evidence.rooms.insert(id.to_owned(), Room { entries, ..Room::default() });
     }
     let violations = check(&notes, &fetched, &mut evidence);
-    assert_eq!(Vec::from_iter(evidence.rooms.keys()), ["other"], "the other invariants keep their rooms");
+    assert!(!evidence.rooms.contains_key("imported"));
+    assert_eq!(evidence.rooms.contains_key("other"), is_ordinary, "the other invariants keep their rooms");
     let name = |violation: &String| violation.split(':').next().unwrap().to_owned();
     violations.iter().map(name).collect::<BTreeSet<_>>().into_iter().collect()
 }
