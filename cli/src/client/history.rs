@@ -126,8 +126,11 @@ impl Reader<'_> {
 
     async fn forwards(&mut self, from: u64) -> anyhow::Result<HistorySlice> {
         let (limit, mut part, mut after) = (self.args.limit as usize, HistorySlice::default(), from);
+        let mut size = limit;
         while part.events.len() < limit {
-            let page = self.page(limit - part.events.len(), after, 0).await?;
+            let mut page = self.page(size, after, 0).await?;
+            keep_oldest(&mut page, limit - part.events.len());
+            size = next_page_size(&page, limit - part.events.len());
             part.events.extend(page.events);
             part.gaps.extend(page.gaps);
             part.newer = Some(page.to_seq).filter(|to| *to > after && *to < page.head_seq);
@@ -139,8 +142,11 @@ impl Reader<'_> {
 
     async fn backwards(&mut self, from: u64) -> anyhow::Result<HistorySlice> {
         let (limit, mut part, mut before) = (self.args.limit as usize, HistorySlice::default(), from);
+        let mut size = limit;
         while part.events.len() < limit && before > 1 {
-            let page = self.page(limit - part.events.len(), 0, before).await?;
+            let mut page = self.page(size, 0, before).await?;
+            keep_newest(&mut page, limit - part.events.len());
+            size = next_page_size(&page, limit - part.events.len());
             part.older = Some(page.from_seq).filter(|from| *from > 1 && *from < before);
             if page.from_seq == 0 || page.from_seq >= before {
                 break;
@@ -170,5 +176,53 @@ impl Reader<'_> {
             }
         }
         Ok(())
+    }
+}
+
+/// Returns the size of the page after `page`, of which `wanted` events were needed. Expired entries count towards a
+/// page's size, so a long run of them is crossed with full pages.
+fn next_page_size(page: &ListHistoryResponse, wanted: usize) -> usize {
+    if page.events.is_empty() { MAX_PAGE_SIZE } else { wanted - page.events.len() }
+}
+
+/// Shortens a page to its first `count` events, which must be at least 1.
+fn keep_oldest(page: &mut ListHistoryResponse, count: usize) {
+    if page.events.len() > count {
+        page.events.truncate(count);
+        page.to_seq = page.events[count - 1].seq;
+        page.gaps.retain(|gap| gap.from_seq < page.to_seq);
+    }
+}
+
+/// Shortens a page to its last `count` events, which must be at least 1.
+fn keep_newest(page: &mut ListHistoryResponse, count: usize) {
+    if page.events.len() > count {
+        page.events.drain(..page.events.len() - count);
+        page.from_seq = page.events[0].seq;
+        page.gaps.retain(|gap| gap.from_seq > page.from_seq);
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn full_page_after_a_gap_is_shortened_to_the_limit() {
+        let events = [3, 5, 7].map(|seq| Event { seq, ..Event::default() }).to_vec();
+        let gaps = [2, 4, 6, 8].map(|seq| Gap { from_seq: seq, to_seq: seq, ..Gap::default() }).to_vec();
+        let page = ListHistoryResponse { events, gaps, from_seq: 2, to_seq: 8, ..ListHistoryResponse::default() };
+        let shortened = |keep: fn(&mut ListHistoryResponse, usize), count| {
+            let mut page = page.clone();
+            keep(&mut page, count);
+            let events: Vec<u64> = page.events.iter().map(|event| event.seq).collect();
+            let gaps: Vec<u64> = page.gaps.iter().map(|gap| gap.from_seq).collect();
+            (page.from_seq, events, gaps, page.to_seq)
+        };
+        assert_eq!(shortened(keep_oldest, 2), (2, vec![3, 5], vec![2, 4], 5));
+        assert_eq!(shortened(keep_newest, 2), (5, vec![5, 7], vec![6, 8], 8));
+        assert_eq!(shortened(keep_oldest, 3), (2, vec![3, 5, 7], vec![2, 4, 6, 8], 8));
+        assert_eq!(next_page_size(&page, 5), 2);
+        assert_eq!(next_page_size(&ListHistoryResponse::default(), 5), MAX_PAGE_SIZE);
     }
 }
