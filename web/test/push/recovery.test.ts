@@ -77,6 +77,8 @@ async function createRoom(name: string, reader: string): Promise<string> {
   return room;
 }
 
+/** Reminder times are rounded down to seconds, and a device ignores those from before it subscribed. */
+const nextSecond = (): Date => new Date(Date.now() + 1000);
 const bodies = async (device: Device): Promise<string[]> => (await device.shown()).map(({ body }) => body).sort();
 const waitForNotification = (device: Device, text: string) =>
   until(async () => (await bodies(device)).some(body => body.includes(text)));
@@ -157,11 +159,7 @@ describe('web push recovery', () => {
       for (let at = 0; at < 7; at++)
         await cluster.send('alice', await createRoom(`room${at}`, 'offline'), `text ${at}`);
       for (const seq of seqs)
-        await cluster.call('offline', 'MessageService/SaveMessage', {
-          room,
-          seq,
-          remindAt: new Date(Date.now() + 500),
-        });
+        await cluster.call('offline', 'MessageService/SaveMessage', { room, seq, remindAt: nextSecond() });
       await until(() => channel.storedTexts().includes('messages'));
       await cluster.call('offline', 'AccountService/TestPush');
       await until(() => channel.storedTexts().includes('test'));
@@ -195,7 +193,7 @@ describe('web push recovery', () => {
       await cluster.call('busy', 'PersonService/SetAbsence', { absence: { availability: 'AVAILABILITY_BUSY' } });
       const seq = await cluster.send('busy', room, 'tea');
       await cluster.send('alice', room, 'not now');
-      await cluster.call('busy', 'MessageService/SaveMessage', { room, seq, remindAt: new Date(Date.now() + 500) });
+      await cluster.call('busy', 'MessageService/SaveMessage', { room, seq, remindAt: nextSecond() });
       await waitForNotification(device, 'tea');
       assert.deepEqual(await bodies(device), ['tea']);
     });
@@ -211,7 +209,7 @@ describe('web push recovery', () => {
 
       await page.context().clearCookies();
       await cluster.send('alice', room, 'two');
-      await cluster.call('reader', 'MessageService/SaveMessage', { room, seq, remindAt: new Date(Date.now() + 500) });
+      await cluster.call('reader', 'MessageService/SaveMessage', { room, seq, remindAt: nextSecond() });
       await until(async () => (await bodies(device)).join().match(/New messages.*Reminder/));
     });
   });
