@@ -214,6 +214,18 @@ fn failover_keeps_confinement_and_weight() {
     assert!(!company.view().awaits_voters(shard), "no other node may have a replica");
 }
 
+/// Fenced nodes never rejoin, so the shard would be lost even if its office returned.
+#[test]
+fn failover_is_refused_if_a_shard_is_confined_to_the_office() {
+    let failover = ApprovalAction::Failover { site: site("boston"), destroyed: true };
+    assert_eq!(at_level_4().approve(failover), Ok(()), "without the confined shard");
+    let mut company = at_level_4();
+    company.grow("", &["boston"], &[4, 5, 6]);
+    assert_eq!(company.approve(failover), Err(Refusal::TooLittleOutside));
+    assert!(!company.view().is_fenced(4), "the office can still return");
+    assert!(Refusal::TooLittleOutside.to_string().contains("confined"), "the message names this cause");
+}
+
 #[test]
 fn restore_keeps_open_shards_and_drops_forming_ones() {
     let mut company = at_level_4();
