@@ -7,6 +7,15 @@ import { type Fault, faultOf, milliseconds, NOTICE, PERMISSION_DENIED, UNAUTHENT
 const DIAL_MS = 8000;
 /** The timeout for a ping after the machine wakes up. */
 const WAKE_TIMEOUT_MS = 4000;
+/** While calls are pending, this much silence triggers a ping. The session is dead after the same time again. */
+const PENDING_TIMEOUT_MS = 3000;
+/** A timer that is later than this was throttled or suspended, so a frame may be waiting behind it. */
+const LATE_TIMER_MS = 1000;
+/**
+ * How long the network counts as slow after an overdue pong. A browser reports only complete frames, so a large one on
+ * a thin link looks like silence. Dropping every such session would repeat the same call for ever.
+ */
+const SLOW_NETWORK_MS = 300_000;
 const MAX_BACKOFF_MS = 8000;
 /** A session ends when its token expires, so it is renewed this much earlier. */
 const RENEW_MARGIN_MS = 60_000;
@@ -35,9 +44,12 @@ export class Link {
   private failures = 0;
   private retry: ReturnType<typeof setTimeout> | undefined;
   private idleTimer: ReturnType<typeof setTimeout> | undefined;
+  private callTimer: ReturnType<typeof setTimeout> | undefined;
   private renewal: ReturnType<typeof setTimeout> | undefined;
   private pingMs = 20_000;
   private nonce = 0;
+  private inFlight = 0;
+  private slowUntil = 0;
   private refusedToken = false;
 
   constructor(
@@ -68,6 +80,7 @@ export class Link {
   send(frame: ConnectRequestJson): boolean {
     if (!this.isEstablished || !this.socket) return false;
     this.socket.send(JSON.stringify(frame));
+    if (frame.call && !this.inFlight++) this.resetCallTimer();
     return true;
   }
 
@@ -115,6 +128,8 @@ export class Link {
   }
 
   private onFrame(frame: ConnectResponseJson): void {
+    if (frame.reply) this.inFlight--;
+    this.resetCallTimer();
     if (frame.welcome) {
       this.onWelcome(frame.welcome);
     } else if (frame.reconnect) {
@@ -169,6 +184,21 @@ export class Link {
     this.idleTimer = setTimeout(check, Math.min(this.pingMs * 0.9, timeoutMs));
   }
 
+  /** While calls are pending, pings a silent router, and drops the session if it stays silent. */
+  private resetCallTimer(pingedAt = 0): void {
+    clearTimeout(this.callTimer);
+    if (!this.inFlight) return;
+    this.callTimer = setTimeout(() => {
+      if (Date.now() - pingedAt > PENDING_TIMEOUT_MS + LATE_TIMER_MS) {
+        this.ping();
+        this.resetCallTimer(Date.now());
+      } else {
+        if (Date.now() >= this.slowUntil) this.reconnect(this.backOff());
+        this.slowUntil = Date.now() + SLOW_NETWORK_MS;
+      }
+    }, PENDING_TIMEOUT_MS);
+  }
+
   /**
    * Drops the session and reconnects. With `elsewhere`, uses the next address, or the page's own router after a session
    * with another router.
@@ -188,10 +218,12 @@ export class Link {
 
   private drop(): void {
     clearTimeout(this.idleTimer);
+    clearTimeout(this.callTimer);
     clearTimeout(this.renewal);
     const { socket, isEstablished } = this;
     this.socket = undefined;
     this.isEstablished = false;
+    this.inFlight = 0;
     if (socket) {
       socket.onopen = socket.onmessage = socket.onclose = null;
       socket.close();
