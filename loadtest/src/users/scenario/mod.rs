@@ -230,7 +230,7 @@ pub(crate) struct RoomGroup {
     /// The fraction of all users who are distributed among these rooms.
     pub(crate) share: Fraction,
     /// The number of these rooms that each such user is in.
-    pub(crate) per_person: u8,
+    pub(crate) per_person: u32,
     pub(crate) largest: u32,
     pub(crate) smallest: u32,
     /// The exponent of the Zipf distribution of room sizes.

@@ -29,11 +29,19 @@ fn documented_example_scenario_is_valid() {
 }
 
 #[test]
+fn one_table_can_hold_all_rooms_of_a_user() {
+    let scenario = Source { text: format!("{SMALL}per_person = 1000"), ..Source::default() }.read().unwrap();
+    assert_eq!(Plan::new(scenario, 1).rooms.of(0).count(), 1_000);
+}
+
+#[test]
 fn invalid_scenario_error_explains_the_problem() {
     for (addition, expected) in [
         ("larges = 5", "unknown field `larges`, expected one of"),
         ("larges = 5", "line 4"),
         ("largest = 3", "rooms room: smallest (5) is above largest (3)"),
+        ("per_person = 1001", "per_person adds up to more than 1000"),
+        ("per_person = 4294967295\n[[rooms]]\nname = \"other\"", "per_person adds up to more than 1000"),
         ("share = 25", "write 25% as 0.25"),
         ("speak_every = \"0%\"", "speak_every must be at least 1ms"),
         ("[[habits]]\nthink = \"soon\"", "such as 250ms"),

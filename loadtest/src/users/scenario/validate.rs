@@ -7,7 +7,7 @@ use crate::users::{plan::MAX_ROOM_MEMBERS, text};
 
 const MAX_USERS: u32 = 50_000_000;
 /// The maximum number of rooms per user, which is the number of cursors that a hello frame can resume.
-const MAX_ROOMS_PER_USER: u32 = 1_000;
+const MAX_ROOMS_PER_USER: u64 = 1_000;
 /// The maximum number of memberships in a run, which are indexed with 32 bits.
 const MAX_MEMBERSHIPS: u64 = 1_000_000_000;
 /// The maximum number of tables of each kind: offices, habits, rooms, ramps, storms and hooks.
@@ -39,9 +39,9 @@ pub(super) fn check(scenario: &Scenario) -> Result<()> {
     for group in rooms {
         check_rooms(group, *duration).with_context(|| format!("rooms {}", group.name))?;
     }
-    let per_person: u32 = rooms.iter().map(|group| u32::from(group.per_person)).sum();
+    let per_person: u64 = rooms.iter().map(|group| u64::from(group.per_person)).sum();
     ensure!(per_person <= MAX_ROOMS_PER_USER, "[[rooms]]: per_person adds up to more than {MAX_ROOMS_PER_USER}");
-    let memberships = u64::from(per_person) * u64::from(scenario.people());
+    let memberships = per_person * u64::from(scenario.people());
     ensure!(
         memberships <= MAX_MEMBERSHIPS,
         "the number of users multiplied by the rooms per user exceeds {MAX_MEMBERSHIPS}"
