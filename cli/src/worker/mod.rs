@@ -16,6 +16,7 @@ mod witness;
 
 use anyhow::Result;
 use clap::Subcommand;
+use hansard_domain::part::Part;
 use hansard_record::Record;
 
 use self::emoji::EmojiArgs;
@@ -91,7 +92,8 @@ pub(crate) enum WorkerCommand {
     Cursors(Box<WorkerArgs>),
     /// Delete a retired worker's saved progress, so that it is no longer reported as stalled.
     Forget {
-        /// The worker's name.
+        /// The worker's name, such as push, which includes all its parts. To select one part, use its full name, such
+        /// as push#0/2.
         name: String,
         #[command(flatten)]
         common: Box<WorkerArgs>,
@@ -129,12 +131,30 @@ async fn cursors(record: &Record) -> Result<Exit> {
 
 async fn forget(record: &Record, name: &str) -> Result<Exit> {
     let cursors = record.cursors().await?;
-    let known: Vec<_> = cursors.into_iter().filter(|cursor| cursor.worker == name).collect();
+    let known: Vec<_> = cursors.into_iter().filter(|cursor| selects(name, &cursor.worker)).collect();
     if known.is_empty() {
         return Err(Failure::not_found(format!("worker {name:?} not found; see `hansard worker cursors`")).into());
     }
     for cursor in known {
-        record.end_cursor(name, cursor.shard).await?;
+        record.end_cursor(&cursor.worker, cursor.shard).await?;
     }
     Ok(Exit::Ok)
+}
+
+/// Whether `name` is the name of a cursor's owner, or of the worker that the owner is a part of.
+fn selects(name: &str, owner: &str) -> bool {
+    owner == name || Part::split_worker_name(owner).0 == name
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn worker_name_selects_all_parts_and_part_name_selects_one() {
+        let owners = ["push", "push#0/2", "push#1/2", "push#other", "push-eu", "push-eu#0/2", "search#0/2"];
+        let selected = |name: &str| owners.into_iter().filter(|owner| selects(name, owner)).collect::<Vec<_>>();
+        assert_eq!(selected("push"), ["push", "push#0/2", "push#1/2"]);
+        assert_eq!(selected("push#1/2"), ["push#1/2"]);
+    }
 }
