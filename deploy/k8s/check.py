@@ -199,8 +199,8 @@ def check_node_addresses(documents):
 
 
 def check_office(documents):
-    """With several offices, checks that other offices can reach each node, that local traffic goes directly to it, and
-    that nodes drain one at a time.
+    """With several offices, checks that other offices can reach each node, that local traffic goes directly to it,
+    that nodes drain one at a time, and that every pod knows its site.
     """
     addresses = {address.split(".")[0]: address for address in node_addresses(documents)}
     if all(".hansard-node:" in address for address in addresses.values()):
@@ -221,6 +221,10 @@ def check_office(documents):
             yield f"{name}: HANSARD_DRAIN_WAIT_S must be set, and leave 30 s of the grace period for the drain"
         if not any(variable["name"] == "HANSARD_SITE" for variable in spec["containers"][0]["env"]):
             yield f"{name}: without HANSARD_SITE it can't use a certificate of its office"
+    for name, job in of_kind(documents, "CronJob").items():
+        container = job["spec"]["jobTemplate"]["spec"]["template"]["spec"]["containers"][0]
+        if not any(variable["name"] == "HANSARD_SITE" for variable in container["env"]):
+            yield f"CronJob {name}: set HANSARD_SITE, or it fails once a shard is confined"
 
 
 def selects(selector, labels):

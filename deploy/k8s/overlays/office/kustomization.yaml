@@ -49,3 +49,9 @@ patches:
       - op: add
         path: /spec/jobTemplate/spec/template/spec/containers/0/env/-
         value: {name: HANSARD_REACH, valueFrom: {configMapKeyRef: {name: hansard-node, key: HANSARD_REACH}}}
+  # Once a shard is confined, the drill must know which shards this office may restore.
+  - target: {kind: CronJob, name: hansard-backup-drill}
+    patch: |
+      - op: add
+        path: /spec/jobTemplate/spec/template/spec/containers/0/env/-
+        value: {name: HANSARD_SITE, value: boston}
