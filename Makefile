@@ -56,7 +56,7 @@ instructions: deps-test ## Compare the instruction counts of the hot paths with 
 properties: deps ## Run the property tests with new random cases | CASES=20000, SEED=number
 	@$(ENV) && CASES=$(CASES) SEED=$(SEED) scripts/properties.sh
 
-fuzz: deps ## Fuzz every parser | SECONDS=60, SEED=number, TARGET=name; INPUT=hex or FIRST=number replays an input
+fuzz: deps ## Fuzz the parsers | SECONDS=60, SEED=number, TARGET=name; INPUT=hex or FIRST=number replays an input
 	@$(ENV) && scripts/cargo.sh build --bin hansard-fuzz && exec "$(PROGRAMS)/hansard-fuzz" \
 		$(if $(SECONDS),--seconds $(SECONDS)) $(if $(SEED),--seed $(SEED)) \
 		$(if $(TARGET),--target $(TARGET)) $(if $(FIRST),--first $(FIRST)) $(if $(INPUT),--input $(INPUT))

@@ -52,7 +52,7 @@ pub(crate) enum Command {
     /// Flags override environment variables (such as HANSARD_NODES), which override the TOML file given by --config.
     /// Unknown settings are an error.
     Router(Box<RouterArgs>),
-    /// Run a worker for exports, backups, search, virus scanning or notifications.
+    /// Run a worker for exports, backups, search, virus scanning, notifications or webhooks.
     ///
     /// Workers read the audit log directly from the nodes, and authenticate with a worker certificate.
     ///

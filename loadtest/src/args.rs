@@ -72,7 +72,8 @@ pub struct Common {
     /// With --dev: keep the data directory after the test.
     #[arg(long)]
     pub keep: bool,
-    /// With --dev: do not run the file and push workers. The first node hosts them, and they read every message.
+    /// With --dev: do not run the file, push and webhook workers. The first node hosts them, and they read every
+    /// message.
     #[arg(long)]
     pub no_workers: bool,
     /// With --dev: number of additional nodes that the test starts later.

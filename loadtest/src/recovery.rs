@@ -157,7 +157,7 @@ async fn send(room: Arc<Room>, due: Arc<AtomicU64>, traffic: Arc<Traffic>) -> Re
     Ok(())
 }
 
-/// Kills a node, wipes its disk, and replaces it as described in docs/operate/install-kubernetes.md.
+/// Kills a node, wipes its disk, and replaces it as described in docs/operate/replace-node.md.
 async fn replace(args: &RecoveryArgs, target: &Target, traffic: &Traffic) -> Result<Recovered> {
     let operator = target.connect().await?;
     let index = usize::from(args.common.nodes) - 1;

@@ -83,7 +83,7 @@ pub(crate) enum Scope {
         /// How long the scope is valid, such as 30d.
         #[arg(long, default_value = "30d", value_parser = duration::parse, value_name = "DURATION")]
         life: Duration,
-        /// Also allow the export of direct messages.
+        /// Also allow the export of direct messages and group DMs.
         #[arg(long)]
         exports_direct: bool,
         /// Grant access to the review queue only.

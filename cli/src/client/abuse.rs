@@ -97,7 +97,8 @@ pub(crate) struct AccountArgs {
 /// How far back to include messages.
 #[derive(Debug, Args)]
 pub(crate) struct SinceArgs {
-    /// Include messages from this far back, such as 90m or 2d.
+    /// Include messages from this far back, such as 90m or 12h. More than a day needs an audit scope that covers the
+    /// user.
     #[arg(long, default_value = DEFAULT_SINCE, value_parser = duration::parse, value_name = "DURATION")]
     since: Duration,
 }

@@ -92,7 +92,7 @@ pub(crate) enum ClientCommand {
     MarkUnread(args::MarkUnreadArgs),
     /// Show your unread message counts.
     Unread(args::UnreadArgs),
-    /// Reply in a message's thread. The reply also appears in the room.
+    /// Reply in a message's thread. Add --also-in-room to show the reply in the room too.
     Reply(args::ReplyArgs),
     /// Show a thread's first message and its replies.
     Thread(args::ThreadArgs),
@@ -118,7 +118,7 @@ pub(crate) enum ClientCommand {
     /// deploy* for a prefix.
     ///
     /// Filters: from:ann, in:ops, after:2026-03-01 (including that day), before:2026-04, on:2026-03-17, has:mentions
-    /// (messages that mention you).
+    /// (messages that mention you), has:file (messages with an attachment).
     Search(args::SearchArgs),
     /// List, find, invite and deactivate users, and manage bots.
     People(args::PeopleArgs),

@@ -41,7 +41,7 @@ pub(crate) enum PeopleCommand {
         /// routers.
         #[arg(long, value_enum, default_value_t = ZoneName::Inside)]
         zone: ZoneName,
-        /// Deactivate the account at this time, such as 2026-07-01.
+        /// Deactivate the account at this time, such as 2035-07-01.
         #[arg(long, value_name = "TIME", value_parser = time, conflicts_with = "operator")]
         until: Option<Timestamp>,
         /// The number of days for which the link is valid.
@@ -77,7 +77,7 @@ pub(crate) enum PeopleCommand {
     Until {
         /// The user: an id, a user name or a token subject.
         person: String,
-        /// The expiry time, such as 2026-07-01.
+        /// The expiry time, such as 2035-07-01.
         #[arg(value_parser = time, required_unless_present = "never")]
         time: Option<Timestamp>,
         /// Remove the expiry time.
@@ -114,7 +114,7 @@ pub(crate) enum PeopleCommand {
         /// The status emoji, as a character [default: a speech balloon].
         #[arg(long)]
         emoji: Option<String>,
-        /// Clear the status at this time or after this duration, such as 2026-07-01 or 90m.
+        /// Clear the status at this time or after this duration, such as 2035-07-01 or 90m.
         #[arg(long, value_name = "TIME", value_parser = future)]
         until: Option<Timestamp>,
         /// Clear the status now.

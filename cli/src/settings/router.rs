@@ -78,7 +78,7 @@ settings! {
         presence_followers: usize, "N", "512", "Send presence updates only in rooms that at most this many sessions follow on this router. Each update costs one frame per session";
         drain_seconds: u64, "SECONDS", "20", "The time that clients get to move to other routers when this router shuts down";
         messages_per_second: u32, "N", "20", "The average message rate allowed per account in browsers, with bursts of 20 times as many. Faster senders must wait. 0 means unlimited";
-        program_messages_per_second: u32, "N", "0", "Like `messages_per_second`, but for non-browser tokens, such as those of bots and imports. 0 means unlimited";
+        program_messages_per_second: u32, "N", "0", "Like `messages_per_second`, but for non-browser tokens, such as those of bots and scripts. 0 means unlimited";
         rates: Rates, "table", "", "Rate limits, as a TOML table. Can only be set in the settings file [default: see the protocol documentation]";
         log: Option<String>, "FILTER", "", "The log filter, such as info or info,hansard_router=debug [default: info]";
         otlp_endpoint: Option<String>, "URL", "", "The OTLP collector for traces, such as http://collector:4317 for gRPC or http://collector:4318 for HTTP [default: from the OpenTelemetry environment variables]";

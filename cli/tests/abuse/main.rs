@@ -38,7 +38,7 @@ const MAX_GROWTH: u64 = 64 << 20;
 /// fit within [`MAX_GROWTH`], so that the bound holds for a run of any length.
 const SMALL_CACHES: &str = "block_cache_bytes = 8388608\nwrite_buffer_bytes = 12582912\nlog_cache_bytes = 1048576";
 /// The maximum temporary growth of a process's memory, in bytes. The largest buffers that a pattern can fill are the
-/// bodies of a router's unary calls: 4,096 of 64 KiB (docs/load-test/performance.md, Memory).
+/// bodies of a router's unary calls: 4,096 of 64 KiB (docs/load-test/memory.md).
 const MAX_PEAK_GROWTH: u64 = 256 << 20;
 /// An honest user's ack that takes longer than this fails the test, however slow the machine is.
 const MAX_ACK_LATENCY: Duration = Duration::from_secs(5);

@@ -401,7 +401,7 @@ mod tests {
 
     // Promise backups-restore.
     /// The injected bugs `recovery-needs-flush` and `recovery-by-old-voters` make this test fail; see
-    /// docs/contribute/testing.md.
+    /// docs/contribute/simulation.md.
     #[test]
     fn recovery_reads_state_and_voters_from_unflushed_log() {
         let folder = tempfile::tempdir().unwrap();

@@ -1,4 +1,4 @@
-//! Fuzzes every parser of external input with structure-aware mutations of valid inputs. Each parser is a [`Target`]
+//! Fuzzes parsers of external input with structure-aware mutations of valid inputs. Each parser is a [`Target`]
 //! with a property beyond not panicking: accepted input re-encodes to the same or to a stable form, refused input gives
 //! a typed error, and memory use is proportional to the input.
 //!

@@ -120,7 +120,7 @@ fn long_transfer() -> Tuning {
 
 // Promise heals-itself: A snapshot transfer continues however long it takes, and under any leader. If the log has been
 // purged, only the changed rows are sent again.
-/// The deliberate bug `log-leaves-copy` makes this test fail; see docs/contribute/testing.md.
+/// The deliberate bug `log-leaves-copy` makes this test fail; see docs/contribute/simulation.md.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn log_is_kept_while_a_slow_snapshot_makes_progress() {
     let (cluster, mut joining, started) = start_adding_node(long_transfer()).await;

@@ -1,6 +1,6 @@
 //! Compatibility with nodes of releases up to 0.2, which do not accept public requests. Each request is translated to
-//! the internal call that they know, and their reply to the public response. Remove this module in the release after
-//! 0.3.
+//! the internal call that they know, and their reply to the public response. Remove this module only when routers no
+//! longer have to work with such nodes (ADR 26).
 
 mod audit;
 mod audited_reads;

@@ -1,5 +1,5 @@
-//! Serves the read calls of routers up to release 0.2. Newer routers send public requests instead. This module will be
-//! removed in the release after 0.3.
+//! Serves the read calls of routers up to release 0.2. Newer routers send public requests instead. Remove this module
+//! only when nodes no longer have to work with routers that old (ADR 26).
 
 mod audit;
 mod people;
