@@ -12,7 +12,7 @@ use crate::tokenizer::have_same_words;
 pub(crate) const TOKENIZER: &str = "hansard";
 
 /// Raise this when other entries or texts become searchable, so that existing indexes are rebuilt.
-pub(crate) const COVERAGE: u32 = 3;
+pub(crate) const COVERAGE: u32 = 4;
 
 /// The names of the fast (columnar) fields.
 pub(crate) const ROOM: &str = "room";
@@ -24,6 +24,11 @@ pub(crate) const TIME: &str = "time";
 pub(crate) struct Fields {
     /// The words, with their positions.
     pub(crate) text: Field,
+    /// For an edit, the words of its message's file names. They are apart from `text` because an auditor's scope may
+    /// cover an edit but not its message.
+    pub(crate) inherited_text: Field,
+    /// The message's file names. They are stored only to index later edits, whose entries do not repeat them.
+    pub(crate) file_name: Field,
     pub(crate) room: Field,
     pub(crate) sender: Field,
     /// The ids of the mentioned users and groups. The system's id stands for a mention of everyone.
@@ -45,12 +50,15 @@ impl Fields {
             .set_tokenizer(TOKENIZER)
             .set_fieldnorms(true)
             .set_index_option(IndexRecordOption::WithFreqsAndPositions);
+        let words = TextOptions::default().set_indexing_options(words);
         let (id, number) = (BytesOptions::default().set_indexed(), NumericOptions::default().set_fast());
         // The seqs are indexed so that documents can be deleted by them.
         let seq = number.clone().set_indexed();
         let mut schema = Schema::builder();
         let fields = Self {
-            text: schema.add_text_field("text", TextOptions::default().set_indexing_options(words)),
+            text: schema.add_text_field("text", words.clone()),
+            inherited_text: schema.add_text_field("inherited_text", words),
+            file_name: schema.add_text_field("file_name", TextOptions::default().set_stored()),
             room: schema.add_bytes_field(ROOM, id.clone().set_fast()),
             sender: schema.add_bytes_field("sender", id.clone()),
             mention: schema.add_bytes_field("mention", id),
@@ -76,11 +84,19 @@ pub(crate) fn erased_seqs(entry: &RecordEntry) -> Vec<u64> {
 }
 
 /// The properties that all versions of a message inherit from its original.
-#[derive(Clone, Copy)]
+#[derive(Clone)]
 pub(crate) struct Original {
     /// When the message was sent, in Unix microseconds.
     pub(crate) time_us: i64,
     pub(crate) has_file: bool,
+    pub(crate) file_names: Vec<String>,
+}
+
+impl Original {
+    /// Returns the size of the file names in bytes.
+    pub(crate) fn weight(&self) -> usize {
+        self.file_names.iter().map(String::len).sum()
+    }
 }
 
 /// One version of a message, or another text that a user wrote in a room: a name, topic, reaction or reason.
@@ -138,16 +154,19 @@ impl TextVersion {
 
     /// Returns the properties from this version's own entry.
     pub(crate) fn as_original(&self) -> Original {
-        Original { time_us: self.time_us, has_file: self.content.files.is_some() }
+        let file_names = self.content.attached().into_iter().map(|file| file.name).collect();
+        Original { time_us: self.time_us, has_file: self.content.files.is_some(), file_names }
     }
 
-    pub(crate) fn document(&self, fields: &Fields, original: Original) -> TantivyDocument {
+    pub(crate) fn document(&self, fields: &Fields, original: &Original) -> TantivyDocument {
         let mut document = TantivyDocument::new();
         for text in self.content.typed() {
             add_forms(&mut document, fields.text, text);
         }
-        for file in self.content.attached() {
-            add_forms(&mut document, fields.text, &file.name);
+        let name_field = if self.edit.is_some() { fields.inherited_text } else { fields.text };
+        for name in &original.file_names {
+            add_forms(&mut document, name_field, name);
+            document.add_text(fields.file_name, name);
         }
         document.add_bytes(fields.room, self.room.as_bytes());
         document.add_bytes(fields.sender, self.sender.as_bytes());

@@ -9,10 +9,11 @@ use std::time::{Duration, Instant};
 
 use hansard_domain::read::RecordEntry;
 use hansard_domain::{RoomId, ShardId};
+use tantivy::collector::TopDocs;
 use tantivy::indexer::{IndexWriterOptions, LogMergePolicy};
 use tantivy::query::{BooleanQuery, Occur, Query, TermQuery, TermSetQuery};
-use tantivy::schema::IndexRecordOption;
-use tantivy::{IndexReader, IndexWriter, ReloadPolicy, TantivyError, Term};
+use tantivy::schema::{IndexRecordOption, Value};
+use tantivy::{IndexReader, IndexWriter, ReloadPolicy, TantivyDocument, TantivyError, Term};
 
 use crate::documents::{Fields, Original, TextVersion, erased_seqs};
 use crate::error::SearchError;
@@ -164,11 +165,11 @@ impl Index {
         for entry in entries {
             if let Some(version) = TextVersion::of(entry) {
                 let original = self.original_of(&state, &version)?;
+                state.uncommitted_bytes += version.weight() + original.weight() + TEXT_OVERHEAD_BYTES;
+                state.writer.add_document(version.document(&self.fields, &original))?;
                 if version.edit.is_none() {
                     state.originals.insert((version.room, version.seq), original);
                 }
-                state.uncommitted_bytes += version.weight() + TEXT_OVERHEAD_BYTES;
-                state.writer.add_document(version.document(&self.fields, original))?;
                 self.mark_uncommitted(&mut state);
             }
             let header = &entry.header;
@@ -199,14 +200,22 @@ impl Index {
             return Ok(version.as_original());
         }
         if let Some(original) = state.originals.get(&(version.room, version.seq)) {
-            return Ok(*original);
+            return Ok(original.clone());
         }
         let files = BooleanQuery::intersection(vec![
             Box::new(self.texts(version.room, &[version.seq])),
             with_file(&self.fields),
         ]);
-        let has_file = files.count(&self.reader.searcher())? > 0;
-        Ok(Original { time_us: self.sent_at(version.room, version.seq)?.unwrap_or(version.time_us), has_file })
+        let searcher = self.reader.searcher();
+        let found = searcher.search(&files, &TopDocs::with_limit(1).order_by_score())?;
+        let mut file_names = Vec::new();
+        if let Some((_, address)) = found.first() {
+            let document: TantivyDocument = searcher.doc(*address)?;
+            let names = document.get_all(self.fields.file_name);
+            file_names.extend(names.filter_map(|name| name.as_str().map(str::to_owned)));
+        }
+        let time_us = self.sent_at(version.room, version.seq)?.unwrap_or(version.time_us);
+        Ok(Original { time_us, has_file: !found.is_empty(), file_names })
     }
 
     /// Returns a query for all versions of the messages with these seqs, and for the edits with these seqs.

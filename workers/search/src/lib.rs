@@ -1,9 +1,9 @@
 //! Full-text search over the audit log. A separate index supplies candidates, and the audit log decides which are
 //! shown.
 //!
-//! The index stores no text, only the positions of messages. Each hit is read again for the searching user, by the same
-//! rules as history. So even an index that lags cannot reveal text that was edited away, redacted or erased, or that
-//! was sent before the user joined.
+//! The index returns no text, only the positions of messages. Each hit is read again for the searching user, by the
+//! same rules as history. So even an index that lags cannot reveal text that was edited away, redacted or erased, or
+//! that was sent before the user joined.
 
 mod documents;
 mod error;

@@ -104,7 +104,7 @@ impl SearchQuery {
             // The text has only punctuation, which is not indexed. Match nothing instead of everything.
             return Box::new(EmptyQuery);
         }
-        all.extend(phrases.into_iter().map(|parts| (Occur::Must, phrase(fields.text, parts))));
+        all.extend(phrases.into_iter().map(|parts| (Occur::Must, self.phrase_query(fields, parts))));
         for (field, people) in [(fields.sender, &self.senders), (fields.mention, &self.mentions)] {
             if !people.is_empty() {
                 let ids = people.iter().map(|person| Term::from_field_bytes(field, person.as_bytes()));
@@ -120,6 +120,15 @@ impl SearchQuery {
             1 => all.remove(0).1,
             _ => Box::new(BooleanQuery::new(all)),
         }
+    }
+
+    /// Matches a phrase in a text or its file names. Auditors find file names only in the version that attached them.
+    fn phrase_query(&self, fields: &Fields, parts: &[Part]) -> Box<dyn Query> {
+        let own = phrase(fields.text, parts);
+        if self.is_audit {
+            return own;
+        }
+        Box::new(BooleanQuery::union(vec![own, phrase(fields.inherited_text, parts)]))
     }
 }
 

@@ -8,7 +8,7 @@ use hansard_domain::{
 };
 use hansard_proto::cluster::v1::Search;
 use hansard_proto::convert::bytes;
-use tantivy::Term;
+use tantivy::{TantivyDocument, Term};
 
 use super::Index;
 use crate::find::{Audience, Hit};
@@ -133,6 +133,48 @@ fn edited_message_still_matches_has_file() {
         }
         for word in ["draft", "final"] {
             assert_eq!(find(&index, &all_rooms(), &Search { has_file: true, ..search(&[word]) }), [(0x10, 1)]);
+        }
+    }
+}
+
+// Promise erased-is-gone.
+#[test]
+fn edited_message_matches_its_file_names_until_erased() {
+    let mut record = Record::default();
+    let (id, hash) = ("1".repeat(32), "2".repeat(64));
+    let files = Some(format!("{id} {hash} {hash} 1 text/plain annual budget"));
+    record.add(Kind::Message, OPS, ANN, &Content { files, ..Content::text("draft") });
+    record.post(OPS, ANN, "unrelated");
+    for text in ["revised", "final"] {
+        record.add(Kind::Edit, OPS, ANN, &Content::text(text)).target = Some(1);
+    }
+    record.add(Kind::Erased, OPS, BOB, &Content { gone: Some("1".into()), ..Content::default() });
+    let (written, erasure) = record.entries.split_at(4);
+    for together in [1, 4] {
+        let folder = tempfile::tempdir().unwrap();
+        let index = Index::open(folder.path(), "c").unwrap();
+        for part in written.chunks(together) {
+            index.add(SHARD, part).unwrap();
+            index.commit().unwrap();
+        }
+        let edits = |phrases: &[&str], is_audit: bool| -> Vec<u64> {
+            let query = SearchQuery { is_audit, ..SearchQuery::read(&search(phrases)).unwrap() };
+            index.find(&query, &all_rooms(), 10).unwrap().iter().map(|hit| hit.edit).collect()
+        };
+        for name in ["budget", "budg*", "annual budget", "annual budg*"] {
+            assert_eq!(edits(&[name], false), [4, 3, 0], "{name}");
+            assert_eq!(edits(&[name, "final"], false), [4], "{name}");
+            assert_eq!(edits(&[name], true), [0], "an auditor's scope may cover only the edits");
+        }
+        index.add(SHARD, erasure).unwrap();
+        index.purge_deleted().unwrap();
+        assert!(edits(&["budget"], false).is_empty());
+        for segment in index.reader.searcher().segment_readers() {
+            assert_eq!(segment.inverted_index(index.fields.inherited_text).unwrap().terms().num_terms(), 0);
+            let store = segment.get_store_reader(1).unwrap();
+            for document in store.iter::<TantivyDocument>(None) {
+                assert!(document.unwrap().get_first(index.fields.file_name).is_none());
+            }
         }
     }
 }
