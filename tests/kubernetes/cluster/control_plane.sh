@@ -105,6 +105,14 @@ YAML
     done
 }
 
+# Prints the end of the log of each machine that is not ready, and fails.
+show_unready_machines() {
+    for machine in "${machines[@]}"; do
+        kubectl wait --for condition=Ready --timeout 0 "node/m$machine" &>/dev/null || tail --verbose --lines 30 "logs/m$machine.log"
+    done
+    return 1
+}
+
 unset {http,https,all}_proxy {HTTP,HTTPS,ALL}_PROXY
 export KUBECONFIG=$CLUSTER/kubeconfig
 boot
@@ -122,7 +130,7 @@ for machine in "${machines[@]}"; do
     "$here/machine.sh" start "m$machine"
 done
 volumes | kubectl create --validate=false -f - >/dev/null
-retry kubectl wait --for condition=Ready "${machines[@]/#/node/m}"
+retry kubectl wait --for condition=Ready "${machines[@]/#/node/m}" || show_unready_machines
 popd >/dev/null
 echo "$(kubelet --version) is ready after $SECONDS s"
 # This shell remains the namespace's init process.

@@ -21,6 +21,15 @@ connect() {
     ip route add 10.96.0.0/16 via "10.200.$number.2" metric "$number"
 }
 
+# Restarts a service whenever it exits, as systemd does on a real node. The kubelet relies on this. For example, it exits
+# if containerd is still starting.
+supervise() {
+    while true; do
+        "$@" || echo "machine.sh: $1 exited with status $?"
+        sleep 1
+    done
+}
+
 start_containerd() {
     cat >cni/pods.conflist <<JSON
 {"cniVersion": "0.4.0", "name": "pods", "plugins": [{"type": "ptp",
@@ -36,7 +45,7 @@ restrict_oom_score_adj = true
 disable_apparmor = true
 cni = {bin_dir = "$KUBERNETES_TOOLS/usr/lib/cni", conf_dir = "$disk/cni"}
 TOML
-    containerd --config containerd.toml --log-level warn &
+    supervise containerd --config containerd.toml --log-level warn &
     retry ctr version
 }
 
@@ -70,10 +79,10 @@ volumePluginDir: /var/lib/volume-plugins
 evictionHard: {nodefs.available: 1%, imagefs.available: 1%}
 imageGCHighThresholdPercent: 100
 YAML
-    kubelet --config kubelet.yaml --kubeconfig "$KUBECONFIG" --node-ip "10.200.$number.2" \
+    supervise kubelet --config kubelet.yaml --kubeconfig "$KUBECONFIG" --node-ip "10.200.$number.2" \
         --node-labels "topology.kubernetes.io/zone=zone-${zones[number % 3]}" &
     # A zero leaves the kernel's setting unchanged.
-    kube-proxy --kubeconfig "$KUBECONFIG" --proxy-mode nftables --cluster-cidr 10.244.0.0/16 --oom-score-adj 0 \
+    supervise kube-proxy --kubeconfig "$KUBECONFIG" --proxy-mode nftables --cluster-cidr 10.244.0.0/16 --oom-score-adj 0 \
         --conntrack-max-per-core 0 --conntrack-tcp-timeout-established 0 --conntrack-tcp-timeout-close-wait 0 &
 }
 
