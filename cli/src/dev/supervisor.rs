@@ -179,8 +179,9 @@ impl Supervisor {
         }
     }
 
-    /// Kills a child, which stays down until it is restarted.
+    /// Kills a child, which stays down until it is restarted. Replies once it has exited and so released its data.
     pub(super) fn kill(&self, name: &str, reply: ReplySender) {
+        let pid = self.pid(name);
         let done = match self.states.get(name) {
             Some(State::Up(running)) => {
                 running.kill();
@@ -190,8 +191,11 @@ impl Supervisor {
             Some(State::Destroyed) => Err(format!("{name} was destroyed with its office")),
             None => Err(self.unknown_process_error(name)),
         };
-        // The requesting command may have exited.
-        let _ = reply.send(done);
+        tokio::spawn(async move {
+            wait_for_exits(&[pid]).await;
+            // The requesting command may have exited.
+            let _ = reply.send(done);
+        });
     }
 
     /// Permanently kills an office's children. The returned future waits for them to exit, and then deletes their data.
@@ -209,9 +213,7 @@ impl Supervisor {
             folders.push(self.layout.node_data(&server.name));
         }
         async move {
-            while pids.iter().any(|pid| process::exists(*pid)) {
-                tokio::time::sleep(ready::POLL_INTERVAL).await;
-            }
+            wait_for_exits(&pids).await;
             for folder in folders.iter().filter(|folder| folder.exists()) {
                 std::fs::remove_dir_all(folder).with_context(|| format!("cannot delete {}", folder.display()))?;
             }
@@ -312,5 +314,11 @@ impl Supervisor {
                 None => return,
             }
         }
+    }
+}
+
+async fn wait_for_exits(pids: &[u32]) {
+    while pids.iter().any(|pid| process::exists(*pid)) {
+        tokio::time::sleep(ready::POLL_INTERVAL).await;
     }
 }

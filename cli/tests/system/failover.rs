@@ -110,7 +110,8 @@ async fn provisional_messages_survive_on_a_device_or_on_the_offices_disks() {
         command.arg("recover-office").args([data.join("node3"), data.join("node6")]);
         command.arg("--config").arg(data.join("dev/node1.toml")).output().unwrap()
     };
-    assert_eq!(recover().status.code(), Some(3), "there was no failover yet");
+    let early = recover();
+    assert_eq!(early.status.code(), Some(3), "there was no failover yet: {early:?}");
     let loss = "messages written in the office bangalore between 2";
     assert!(run(cluster, "operator1", BOSTON, "cluster failover bangalore --gone").contains(loss));
     assert!(approve_open_request(cluster).contains(loss));
