@@ -1,4 +1,4 @@
-//! Shrinks the store of a node that a fail point test has started, so that the node reaches the fail points quickly.
+//! Shrinks the store of a node that a test has started, so that the node starts, or reaches the fail points, quickly.
 
 use std::sync::Arc;
 
@@ -11,14 +11,26 @@ const SNAPSHOT_ENTRIES: u64 = 100;
 const SEGMENT_BYTES: u64 = 512 << 10;
 /// The environment variable that makes the disk appear full.
 const FULL_DISK_VAR: &str = "FAILPOINTS_FULL_DISK";
+/// The environment variable that makes a node preallocate less. System tests set it, because they start many nodes.
+const SHORT_SEGMENTS_VAR: &str = "TEST_SHORT_SEGMENTS";
+/// The segment size with [`SHORT_SEGMENTS_VAR`]. The largest entry still fills less than a quarter of a segment.
+const SHORT_SEGMENT_BYTES: u64 = 8 << 20;
 
-/// Adjusts the configuration of a node that a fail point test has started. Any other node is left unchanged.
+/// Adjusts the configuration of a node that a test has started. Any other node is left unchanged.
 pub(super) fn prepare(config: NodeConfig, seams: Seams) -> (NodeConfig, Seams) {
-    if !hansard_failpoint::listen() {
-        return (config, seams);
+    if hansard_failpoint::listen() {
+        let open = |options: Options| Store::open_real(small(options), RocksOptions::default());
+        (NodeConfig { snapshot_entries: SNAPSHOT_ENTRIES, ..config }, Seams { open: Some(Arc::new(open)), ..seams })
+    } else if std::env::var_os(SHORT_SEGMENTS_VAR).is_some() {
+        let memory = config.memory;
+        let open = move |options: Options| {
+            let options = Options { segment_bytes: SHORT_SEGMENT_BYTES, ballast_bytes: SHORT_SEGMENT_BYTES, ..options };
+            Store::open_real(options, RocksOptions::bounded(memory.write_buffers, memory.block_cache))
+        };
+        (config, Seams { open: Some(Arc::new(open)), ..seams })
+    } else {
+        (config, seams)
     }
-    let open = |options: Options| Store::open_real(small(options), RocksOptions::default());
-    (NodeConfig { snapshot_entries: SNAPSHOT_ENTRIES, ..config }, Seams { open: Some(Arc::new(open)), ..seams })
 }
 
 fn small(options: Options) -> Options {

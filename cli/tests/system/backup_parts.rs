@@ -13,7 +13,7 @@ use serde_json::Value;
 
 use crate::{
     backup::{create, restore, run, start_from},
-    harness::{Cluster, DENVER, eventually, hansard},
+    harness::{Cluster, DENVER, eventually, files_with, hansard},
     record::worker,
     traffic::client,
     worker_parts::SeparateWorkers,
@@ -77,13 +77,6 @@ fn names_in(folder: &Path) -> Vec<String> {
     let mut names: Vec<String> = entries.map(|entry| entry.unwrap().file_name().into_string().unwrap()).collect();
     names.sort();
     names
-}
-
-fn contains(folder: &Path, text: &str) -> bool {
-    std::fs::read_dir(folder).unwrap().map(|entry| entry.unwrap().path()).any(|path| match path.is_dir() {
-        true => contains(&path, text),
-        false => std::fs::read(path).unwrap().windows(text.len()).any(|bytes| bytes == text.as_bytes()),
-    })
 }
 
 /// Starts a restored node that lacks `meta` with settings that would otherwise bootstrap a cluster.
@@ -272,7 +265,7 @@ async fn confined_shard_reaches_only_the_backups_and_workers_of_its_sites() {
     take(&cluster, &inside, "worker-denver.toml", "0/1");
     workers.search_and_scan_only_inside(&cluster, room.trim()).await;
     drop(cluster);
-    assert_eq!([&inside, &outside].map(|store| contains(store, MARKER)), [true, false]);
+    assert_eq!([&inside, &outside].map(|store| !files_with(store, MARKER).is_empty()), [true, false]);
 
     let both: [&Path; 2] = [&outside, &inside];
     let verify = |stores: &[&Path], more: &[&str]| {

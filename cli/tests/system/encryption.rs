@@ -1,28 +1,15 @@
 //! Encryption at rest.
 
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 
 use hansard_client::v1::Visibility;
 use hansard_storage::{KeyFile, KeySource, Keyring};
 
 use crate::{
     backup::{create, restore, run, start_from},
-    harness::{Cluster, hansard},
+    harness::{Cluster, files_with, hansard},
     traffic::client,
 };
-
-fn files_with(folder: &Path, text: &str) -> Vec<PathBuf> {
-    let mut found = Vec::new();
-    for entry in std::fs::read_dir(folder).unwrap() {
-        let path = entry.unwrap().path();
-        if path.is_dir() {
-            found.extend(files_with(&path, text));
-        } else if std::fs::read(&path).is_ok_and(|bytes| bytes.windows(text.len()).any(|at| at == text.as_bytes())) {
-            found.push(path);
-        }
-    }
-    found
-}
 
 // Promise secrets-stay-secret: No file of an encrypted cluster contains a message text, and its key can be rotated,
 // escrowed and restored.

@@ -13,7 +13,7 @@ use hansard_runtime::net::{Role, TcpTransport, TlsPaths};
 use rcgen::{CertificateParams, DnType, Issuer, KeyPair};
 use serde_json::Value;
 
-use crate::harness::{BANGALORE, BOSTON, Cluster, DENVER, TEST_TIMEOUT, eventually};
+use crate::harness::{BANGALORE, BOSTON, Cluster, DENVER, TEST_TIMEOUT, eventually, files_with};
 use crate::traffic::client;
 
 /// Occurs in everything that is written to the confined room.
@@ -196,12 +196,6 @@ fn number(value: &Value) -> u64 {
 fn found_at(cluster: &Cluster, site: &str, text: &str) -> Vec<PathBuf> {
     let nodes = cluster.ready.nodes.iter().filter(|node| node.site == site).map(|node| node.data.clone());
     nodes.chain([cluster.data().join(format!("search-{site}"))]).flat_map(|folder| files_with(&folder, text)).collect()
-}
-
-/// Uses grep, because an unoptimised search of a node's preallocated files takes many seconds.
-fn files_with(folder: &Path, text: &str) -> Vec<PathBuf> {
-    let found = std::process::Command::new("grep").env("LC_ALL", "C").args(["-rlF", text]).arg(folder).output();
-    String::from_utf8(found.unwrap().stdout).unwrap().lines().map(PathBuf::from).collect()
 }
 
 fn files_under(folder: &Path) -> Vec<PathBuf> {

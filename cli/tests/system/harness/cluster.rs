@@ -80,10 +80,12 @@ pub struct Cluster {
     args: Vec<String>,
 }
 
-/// Returns a command for the binary under test.
+/// Returns a command for the binary under test. Its nodes have short log segments, because preallocating those of
+/// production takes almost half of the CPU time of a cluster's start.
 pub fn hansard() -> Command {
     let mut command = Command::new(env!("CARGO_BIN_EXE_hansard"));
     command.stdin(Stdio::null()).env_remove("HANSARD_ROUTER").env_remove("HANSARD_TOKEN");
+    command.env("TEST_SHORT_SEGMENTS", "1");
     command
 }
 
@@ -110,7 +112,7 @@ fn start_shared(args: &[&str]) -> (Arc<Cluster>, Child) {
 impl Cluster {
     /// Starts `hansard dev` with these arguments in an empty directory, and waits until it serves.
     pub fn start(args: &[&str]) -> Cluster {
-        Cluster::start_with_command(Command::new(env!("CARGO_BIN_EXE_hansard")), args)
+        Cluster::start_with_command(hansard(), args)
     }
 
     /// Like [`Cluster::start`], with a custom command that runs the binary, for example with another environment or
@@ -227,7 +229,7 @@ impl Cluster {
     /// Stops the whole cluster gracefully, and starts it again with the same data.
     pub fn restart(&mut self) {
         self.stop();
-        let (child, ready) = launch(Command::new(env!("CARGO_BIN_EXE_hansard")), self.dir.path(), &self.args);
+        let (child, ready) = launch(hansard(), self.dir.path(), &self.args);
         self.child = Some(child);
         self.ready = ready;
     }
