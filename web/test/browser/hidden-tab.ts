@@ -8,6 +8,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import type { Cluster } from './cluster.ts';
+import { CHROMIUM } from './people.ts';
 
 /** A session pings every 18 seconds, so this many pings take more than a minute. */
 const PINGS = 4;
@@ -41,7 +42,7 @@ function launch(): { send: Send; waitForEvent: (method: string, text?: string) =
     '--force-fieldtrial-params=Throttling.Early:grace_period_seconds/1',
   ];
   const stdio = ['ignore', 'ignore', 'ignore', 'pipe', 'pipe'] as const;
-  const child = spawn(process.env.CHROMIUM ?? '/usr/bin/chromium', options, { stdio: [...stdio] });
+  const child = spawn(CHROMIUM, options, { stdio: [...stdio] });
   const [, , , input, output] = child.stdio as unknown as [
     null,
     null,

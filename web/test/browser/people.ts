@@ -4,6 +4,7 @@ import { setTimeout as wait } from 'node:timers/promises';
 import { type Browser, type BrowserContextOptions, chromium, type Locator, type Page } from 'playwright-core';
 import type { Cluster } from './cluster.ts';
 
+export const CHROMIUM = 'test/browser/chromium.sh';
 const NO_BACKGROUND_NETWORK = [
   '--disable-background-networking',
   '--disable-component-update',
@@ -33,11 +34,7 @@ export class People {
   ) {}
 
   static async start(cluster: Cluster): Promise<People> {
-    const executablePath = process.env.CHROMIUM ?? '/usr/bin/chromium';
-    return new People(
-      await chromium.launch({ executablePath, args: ['--no-sandbox', ...NO_BACKGROUND_NETWORK] }),
-      cluster,
-    );
+    return new People(await chromium.launch({ executablePath: CHROMIUM, args: NO_BACKGROUND_NETWORK }), cluster);
   }
 
   /** Opens a page once the whole cluster has applied the test's setup, and waits until all its features are enabled. */
