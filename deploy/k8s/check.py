@@ -412,7 +412,7 @@ def main(paths):
     findings = []
     for path in paths:
         with open(path, encoding="utf-8") as file:
-            documents = [document for document in yaml.safe_load_all(file) if document]
+            documents = [document for document in yaml.load_all(file, yaml.CSafeLoader) if document]
         findings += [f"{path}: {finding}" for finding in check(documents)]
     print("\n".join(findings), end="\n" if findings else "", file=sys.stderr)
     return 1 if findings else 0

@@ -22,7 +22,7 @@ def documents(files: list[str]) -> dict[str, tuple[str, dict[str, Any]]]:
     distinct: dict[str, tuple[str, dict[str, Any]]] = {}
     for name in files:
         with open(name, encoding="utf-8") as file:
-            for document in yaml.safe_load_all(file):
+            for document in yaml.load_all(file, yaml.CSafeLoader):
                 if document and not document["apiVersion"].startswith(CUSTOM_API_GROUPS):
                     distinct.setdefault(json.dumps(document, sort_keys=True, default=str), (name, document))
     return distinct
