@@ -46,11 +46,13 @@ def run_plan(plan: Plan, all_suites: list[Suite]) -> list[Result]:
     results: list[Result] = []
     for stage, suites in plan:
         print(f"== stage: {stage.name}", flush=True)
+        start = report.Usage.now()
         work: list[Job] = []
         for suite in suites:
             work += [Job.shell(suite)] if suite.run else rust.jobs(suite, all_suites, rust.programs())
         with scratch.in_memory() if stage.in_memory else contextlib.nullcontext():
             results += jobs.run_stage(work, min(stage.jobs, len(work)) or 1)
+        print(f"== stage {stage.name}: {report.Usage.now().since(start)}", flush=True)
         if stage.gate and failed(results):
             print(f"== stage {stage.name} failed, so later stages do not run", flush=True)
             break

@@ -108,6 +108,10 @@ class ShellSuites(RunnerCase):
             script = f"if [ \"${{ONLY_TEST:-}}\" = a ]; then {event(name, 'ok')}; else {event('a', 'failed')}; exit 1; fi"
             self.assertEqual(states(self.shell(script, retry=True)), {"a": state})
 
+    def test_stage_reports_its_time_and_cpu_use(self):
+        self.assertEqual(report.Usage(12, 2100, 550).since(report.Usage(2, 100, 50)), "10 s, CPUs 75% busy")
+        self.assertEqual(report.Usage(12).since(report.Usage(2)), "10 s")
+
     def test_only_a_failed_gate_stops_the_run(self):
         for gate, expected in {True: ["a"], False: ["a", "b"]}.items():
             plan = [(Stage("1", gate=gate), [Suite("a", run="false")]), (Stage("2"), [Suite("b", run="true")])]

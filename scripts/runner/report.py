@@ -3,7 +3,10 @@
 from __future__ import annotations
 
 import collections
+import contextlib
+import dataclasses
 import pathlib
+import time
 
 from .jobs import Result
 from .output import State, Test
@@ -11,6 +14,30 @@ from .output import State, Test
 SLOWEST = 15
 EXCERPT_LINES = 40
 EXCERPT_COLUMNS = 240
+
+
+@dataclasses.dataclass
+class Usage:
+    """A reading of the clock and of the machine's CPU counters, which only Linux has."""
+
+    seconds: float
+    ticks: int = 0
+    idle_ticks: int = 0
+
+    @classmethod
+    def now(cls) -> Usage:
+        with contextlib.suppress(OSError), open("/proc/stat", encoding="ascii") as file:
+            # The columns are user, nice, system, idle, iowait, irq, softirq and steal.
+            ticks = [int(column) for column in file.readline().split()[1:9]]
+            return cls(time.monotonic(), sum(ticks), ticks[3] + ticks[4])
+        return cls(time.monotonic())
+
+    def since(self, start: Usage) -> str:
+        """Describes the period since `start`. Only a stage that leaves the CPUs idle can gain from more jobs."""
+        text = f"{self.seconds - start.seconds:.0f} s"
+        if ticks := self.ticks - start.ticks:
+            text += f", CPUs {1 - (self.idle_ticks - start.idle_ticks) / ticks:.0%} busy"
+        return text
 
 
 def write_timings(path: pathlib.Path, results: list[Result]) -> None:
