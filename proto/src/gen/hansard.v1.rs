@@ -46,7 +46,7 @@ pub struct Event {
     /// branch_linked, branch_rejoined, renamed, archived, unarchived, made_private, history_shared, history_unshared,
     /// acknowledgement_asked, acknowledged, acknowledgement_reminded, posting_restricted, posting_opened, call_joined,
     /// hook_added, hook_rotated, hook_resumed, hook_removed, link_preview, link_preview_removed, imported.
-    /// Auditors also see scheduled, schedule_cancelled and schedule_failed.
+    /// Auditors also see scheduled, schedule_cancelled, schedule_failed and draft.
     #[prost(string, tag = "4")]
     pub kind: ::prost::alloc::string::String,
     /// The id of the user who caused the event. Empty for system events.
@@ -14688,7 +14688,7 @@ pub mod import_service_client {
             self.inner = self.inner.max_encoding_message_size(limit);
             self
         }
-        /// Requests an import, which another operator must approve.
+        /// For operators: requests an import, which another operator must approve.
         pub async fn request_import(
             &mut self,
             request: impl tonic::IntoRequest<super::RequestImportRequest>,
@@ -14738,7 +14738,7 @@ pub mod import_service_client {
                 .insert(GrpcMethod::new("hansard.v1.ImportService", "ListImports"));
             self.inner.unary(req, path, codec).await
         }
-        /// Creates locked accounts for authors who have no account. Repeating the call returns the same accounts.
+        /// For operators: creates locked accounts for authors who have none. Repeating the call returns the same accounts.
         pub async fn import_users(
             &mut self,
             request: impl tonic::IntoRequest<super::ImportUsersRequest>,
@@ -14763,7 +14763,7 @@ pub mod import_service_client {
                 .insert(GrpcMethod::new("hansard.v1.ImportService", "ImportUsers"));
             self.inner.unary(req, path, codec).await
         }
-        /// Creates the room for a conversation, or returns the room that an earlier call created.
+        /// For operators: creates the room for a conversation, or returns the room that an earlier call created.
         pub async fn import_room(
             &mut self,
             request: impl tonic::IntoRequest<super::ImportRoomRequest>,
@@ -14788,7 +14788,7 @@ pub mod import_service_client {
                 .insert(GrpcMethod::new("hansard.v1.ImportService", "ImportRoom"));
             self.inner.unary(req, path, codec).await
         }
-        /// Appends items to an imported room, in order. Items that the room already has are skipped.
+        /// For operators: appends items to an imported room, in order. Items that the room already has are skipped.
         pub async fn import_items(
             &mut self,
             request: impl tonic::IntoRequest<super::ImportItemsRequest>,
@@ -14813,7 +14813,7 @@ pub mod import_service_client {
                 .insert(GrpcMethod::new("hansard.v1.ImportService", "ImportItems"));
             self.inner.unary(req, path, codec).await
         }
-        /// Ends an import and records its result. Any operator can cancel an import.
+        /// For operators: ends an import and records its result. Any operator can cancel an import.
         pub async fn end_import(
             &mut self,
             request: impl tonic::IntoRequest<super::EndImportRequest>,
@@ -14853,7 +14853,7 @@ pub mod import_service_server {
     /// Generated trait containing gRPC methods that should be implemented for use with ImportServiceServer.
     #[async_trait]
     pub trait ImportService: std::marker::Send + std::marker::Sync + 'static {
-        /// Requests an import, which another operator must approve.
+        /// For operators: requests an import, which another operator must approve.
         async fn request_import(
             &self,
             request: tonic::Request<super::RequestImportRequest>,
@@ -14869,7 +14869,7 @@ pub mod import_service_server {
             tonic::Response<super::ListImportsResponse>,
             tonic::Status,
         >;
-        /// Creates locked accounts for authors who have no account. Repeating the call returns the same accounts.
+        /// For operators: creates locked accounts for authors who have none. Repeating the call returns the same accounts.
         async fn import_users(
             &self,
             request: tonic::Request<super::ImportUsersRequest>,
@@ -14877,7 +14877,7 @@ pub mod import_service_server {
             tonic::Response<super::ImportUsersResponse>,
             tonic::Status,
         >;
-        /// Creates the room for a conversation, or returns the room that an earlier call created.
+        /// For operators: creates the room for a conversation, or returns the room that an earlier call created.
         async fn import_room(
             &self,
             request: tonic::Request<super::ImportRoomRequest>,
@@ -14885,7 +14885,7 @@ pub mod import_service_server {
             tonic::Response<super::ImportRoomResponse>,
             tonic::Status,
         >;
-        /// Appends items to an imported room, in order. Items that the room already has are skipped.
+        /// For operators: appends items to an imported room, in order. Items that the room already has are skipped.
         async fn import_items(
             &self,
             request: tonic::Request<super::ImportItemsRequest>,
@@ -14893,7 +14893,7 @@ pub mod import_service_server {
             tonic::Response<super::ImportItemsResponse>,
             tonic::Status,
         >;
-        /// Ends an import and records its result. Any operator can cancel an import.
+        /// For operators: ends an import and records its result. Any operator can cancel an import.
         async fn end_import(
             &self,
             request: tonic::Request<super::EndImportRequest>,

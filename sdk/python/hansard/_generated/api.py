@@ -19,7 +19,7 @@ class Api:
     async def request_import(
         self, *, request_id: str | None = None, manifest: v1.ImportManifest | None = None
     ) -> v1.RequestImportResponse:
-        """Requests an import, which another operator must approve."""
+        """For operators: requests an import, which another operator must approve."""
         return await self._caller.call(
             "hansard.v1.ImportService/RequestImport",
             v1.RequestImportRequest,
@@ -41,7 +41,8 @@ class Api:
     async def import_users(
         self, *, import_number: int | None = None, users: list[v1.ImportedUser] | None = None
     ) -> v1.ImportUsersResponse:
-        """Creates locked accounts for authors who have no account. Repeating the call returns the same accounts."""
+        """For operators: creates locked accounts for authors who have none. Repeating the call returns the same
+        accounts."""
         return await self._caller.call(
             "hansard.v1.ImportService/ImportUsers",
             v1.ImportUsersRequest,
@@ -62,7 +63,7 @@ class Api:
         members: list[v1.ImportedMember] | None = None,
         created: Timestamp | datetime | None = None,
     ) -> v1.ImportRoomResponse:
-        """Creates the room for a conversation, or returns the room that an earlier call created."""
+        """For operators: creates the room for a conversation, or returns the room that an earlier call created."""
         return await self._caller.call(
             "hansard.v1.ImportService/ImportRoom",
             v1.ImportRoomRequest,
@@ -88,7 +89,7 @@ class Api:
         items: list[v1.ImportItem] | None = None,
         dry_run: bool | None = None,
     ) -> v1.ImportItemsResponse:
-        """Appends items to an imported room, in order. Items that the room already has are skipped."""
+        """For operators: appends items to an imported room, in order. Items that the room already has are skipped."""
         return await self._caller.call(
             "hansard.v1.ImportService/ImportItems",
             v1.ImportItemsRequest,
@@ -105,7 +106,7 @@ class Api:
         imported: list[v1.ImportCount] | None = None,
         omitted: list[v1.ImportCount] | None = None,
     ) -> v1.EndImportResponse:
-        """Ends an import and records its result. Any operator can cancel an import."""
+        """For operators: ends an import and records its result. Any operator can cancel an import."""
         return await self._caller.call(
             "hansard.v1.ImportService/EndImport",
             v1.EndImportRequest,

@@ -55,7 +55,7 @@ export type Event = Message<"hansard.v1.Event"> & {
    * branch_linked, branch_rejoined, renamed, archived, unarchived, made_private, history_shared, history_unshared,
    * acknowledgement_asked, acknowledged, acknowledgement_reminded, posting_restricted, posting_opened, call_joined,
    * hook_added, hook_rotated, hook_resumed, hook_removed, link_preview, link_preview_removed, imported.
-   * Auditors also see scheduled, schedule_cancelled and schedule_failed.
+   * Auditors also see scheduled, schedule_cancelled, schedule_failed and draft.
    *
    * @generated from field: string kind = 4;
    */

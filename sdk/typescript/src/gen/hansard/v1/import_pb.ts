@@ -937,7 +937,7 @@ export const ImportItemKindSchema: GenEnum<ImportItemKind> = /*@__PURE__*/
  */
 export const ImportService: GenService<{
   /**
-   * Requests an import, which another operator must approve.
+   * For operators: requests an import, which another operator must approve.
    *
    * @generated from rpc hansard.v1.ImportService.RequestImport
    */
@@ -957,7 +957,7 @@ export const ImportService: GenService<{
     output: typeof ListImportsResponseSchema;
   },
   /**
-   * Creates locked accounts for authors who have no account. Repeating the call returns the same accounts.
+   * For operators: creates locked accounts for authors who have none. Repeating the call returns the same accounts.
    *
    * @generated from rpc hansard.v1.ImportService.ImportUsers
    */
@@ -967,7 +967,7 @@ export const ImportService: GenService<{
     output: typeof ImportUsersResponseSchema;
   },
   /**
-   * Creates the room for a conversation, or returns the room that an earlier call created.
+   * For operators: creates the room for a conversation, or returns the room that an earlier call created.
    *
    * @generated from rpc hansard.v1.ImportService.ImportRoom
    */
@@ -977,7 +977,7 @@ export const ImportService: GenService<{
     output: typeof ImportRoomResponseSchema;
   },
   /**
-   * Appends items to an imported room, in order. Items that the room already has are skipped.
+   * For operators: appends items to an imported room, in order. Items that the room already has are skipped.
    *
    * @generated from rpc hansard.v1.ImportService.ImportItems
    */
@@ -987,7 +987,7 @@ export const ImportService: GenService<{
     output: typeof ImportItemsResponseSchema;
   },
   /**
-   * Ends an import and records its result. Any operator can cancel an import.
+   * For operators: ends an import and records its result. Any operator can cancel an import.
    *
    * @generated from rpc hansard.v1.ImportService.EndImport
    */
