@@ -62,9 +62,10 @@ async fn evidence_from_before_a_growth_verifies_the_grown_cluster() {
     let room = create_room(&cluster, "new");
     assert!(usize::from(room.parse::<RoomId>().unwrap().slot()) >= SLOTS, "{room} is in an initial shard");
     cluster.run("alice", 0, &["send", &room, "after the growth"]);
-    assert!(watch().contains("in 5 shards match"));
+    // Leaderships are still being balanced, and a new leader has no checkpoint until it has collected signatures.
+    eventually("the watcher checks all shards", || watch().contains("in 5 shards match")).await;
     export(&resumed);
-    assert!(witness().contains("from 5 shards"));
+    eventually("the witness stores all shards", || witness().contains("from 5 shards")).await;
 
     let passes = |path: &Path, known: &[&Path]| {
         let output = verify(path, known);
