@@ -13,6 +13,7 @@ from __future__ import annotations
 import contextlib
 import dataclasses
 import json
+import os
 import pathlib
 import subprocess
 import sys
@@ -44,6 +45,11 @@ BACKUPS_UNWATCHED = """
     rules:
       - {record: "hansard:backups_unwatched", expr: vector(1)}
 """
+# A browser's keys, from the example in RFC 8291.
+BROWSER_KEYS = {
+    "p256dh": "BCVxsr7N/eNgVRqvHtD0zTZsEc6+VV+JvLexhqUzORcxaOzi6+AYWXvTBHm4bjyPjs7Vd8pZGH6SRpkNtoIAiw4=",
+    "auth": "BTBZMqHH6r4Tts7J/aSIgg==",
+}
 ROUTER = "boston-router"
 DAY = 86_400
 
@@ -288,6 +294,33 @@ def webhooks(company: Company) -> None:
     company.expect_silence("the worker runs, and only the receiver is down")
 
 
+def pushes(company: Company) -> None:
+    offices, key = company.offices, f"{company.folder}/vapid.key"
+    # No push service listens at this address.
+    service = address()
+    offices.output("key", "vapid", key)
+    sender = {"vapid_key": key, "contact": "mailto:it@example.com", "push_hosts": service}
+    offices.add_worker("push", ["push"], metrics_listen=address(), **sender)
+    company.process[ROUTER].settings["demo_people"] = "cid"
+    company.start()
+    offices.start("push")
+
+    def call(method: str, **body: str) -> object:
+        return offices.call(f"AccountService/{method}", "cid", requestId=os.urandom(16).hex(), **body)
+
+    # A browser gets a push only every three seconds, so one browser would cause too few failures.
+    for browser in range(5):
+        offices.tokens["cid"] = offices.sign_in("cid")
+        wait(
+            "a browser subscribes",
+            lambda browser=browser: call("SubscribePush", endpoint=f"https://{service}/{browser}", **BROWSER_KEYS),
+            company.process["push"].log.read_text,
+        )
+    company.expect_silence("the worker has nothing to push")
+    company.repeat_in_background(lambda: call("TestPush"), 1)
+    company.expect("a push service is unreachable", "PushesFailing", PushesFailing=service)
+
+
 def releases(company: Company) -> None:
     """Upgrades in the documented order: nodes, then routers."""
     node, router = company.process["boston"], company.process[ROUTER]
@@ -334,7 +367,8 @@ def disk(company: Company) -> None:
 
 
 STEPS = {
-    step.__name__: step for step in (replicas, growth, feed, neighbours, backups, webhooks, releases, clocks, disk)
+    step.__name__: step
+    for step in (replicas, growth, feed, neighbours, backups, webhooks, pushes, releases, clocks, disk)
 }
 
 

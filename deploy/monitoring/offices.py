@@ -137,6 +137,17 @@ class Offices:
         signed = ["--key", f"{self.folder}/signing.key", "--issuer", self.provider.url]
         return self.output("token", "issue", "--subject", person, *signed, *options)
 
+    def sign_in(self, person: str) -> str:
+        """Signs in as a demo user in a new browser session, through Boston's router. Returns the session's token."""
+        origin = f"http://{self.processes['boston-router'].settings['ws_listen']}"
+        headers = {"Origin": origin, "Content-Type": "application/json"}
+        request = urllib.request.Request(f"{origin}/v1/sign-in/demo", json.dumps({"name": person}).encode(), headers)
+        with urllib.request.urlopen(request, timeout=20) as response:
+            headers["Cookie"] = response.headers["Set-Cookie"].split(";")[0]
+        request = urllib.request.Request(f"{origin}/v1/session/token", b"{}", headers)
+        with urllib.request.urlopen(request, timeout=20) as response:
+            return str(json.load(response)["token"])
+
     def run(self, *arguments: str) -> str:
         """Runs a command as an operator, through Boston's router."""
         router = f"http://{self.processes['boston-router'].settings['grpc_listen']}"

@@ -13,7 +13,7 @@ from prometheus import RULES, Prometheus, wait
 # alerts_nightly_test.py must see these alerts fire, and alerts_test.py must see all others.
 NIGHTLY = {
     *("FsyncSlow", "LogQueueLong", "ApplyBehind", "ReplicaStuck", "CheckpointsBehind", "DiskFillsUp"),
-    *("NoBackupsForADay", "BackupMissing", "BackupDrillMissing", "UnitFailed", "WebhooksWaiting"),
+    *("NoBackupsForADay", "BackupMissing", "BackupDrillMissing", "UnitFailed", "WebhooksWaiting", "PushesFailing"),
     *("FeedHoles", "ReleasesMixed", "ClocksNotBelieved", "SignaturesOld", "LeaversHeld", "TooFewShards"),
 }
 # Alerts that depend on the machine's disk, which other tests share.
