@@ -24,7 +24,7 @@ from runner.jobs import Job, Result
 from runner.table import Stage, Suite
 
 Plan = list[tuple[Stage, list[Suite]]]
-BUILD = Suite("build", run=rust.BUILD, minutes=90)
+BUILD = Suite("build", run=rust.BUILD, minutes=rust.BUILD_MINUTES)
 # Nightly seeds stay below this, so that a thousand times the seed is still a plain simulation seed.
 SEED_LIMIT = 1_000_000
 

@@ -18,6 +18,7 @@ from .jobs import Job
 from .table import ROOT, Suite
 
 BUILD = "scripts/cargo.sh build --bins --tests"
+BUILD_MINUTES = 90
 # Only libtest's JSON output says when a test starts and how long it takes. RUSTC_BOOTSTRAP enables it on stable Rust.
 OPTIONS = ["-Zunstable-options", "--format=json", "--report-time", "--show-output", "--exact"]
 
@@ -35,7 +36,8 @@ class Program:
 @functools.cache
 def programs() -> list[Program]:
     """Asks cargo for the test programs that BUILD has compiled."""
-    messages = subprocess.check_output([*BUILD.split(), "--quiet", "--message-format=json"], cwd=ROOT, text=True)
+    command = [*BUILD.split(), "--quiet", "--message-format=json"]
+    messages = subprocess.check_output(command, cwd=ROOT, text=True, timeout=BUILD_MINUTES * 60)
     found = []
     for message in map(json.loads, messages.splitlines()):
         if not (message.get("executable") and message["profile"]["test"]):
@@ -50,7 +52,7 @@ def programs() -> list[Program]:
 
 def jobs(suite: Suite, all_suites: list[Suite], available: list[Program]) -> list[Job]:
     """Returns a job for each program with tests of `suite`. A test belongs to the suite with its longest prefix."""
-    for prefix in suite.tests + suite.never_retry:
+    for prefix in suite.tests + [prefix for prefix in suite.never_retry if "::" in prefix]:
         if not any(test.startswith(prefix) for program in available for test in program.tests):
             raise SystemExit(f"{suite.name}: no test name starts with {prefix!r}; `scripts/suites.py list` prints all")
     prefixes = sorted((prefix for other in all_suites for prefix in other.tests), key=len, reverse=True)

@@ -8,7 +8,9 @@ import pathlib
 import tomllib
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
-TARGET = ROOT / (os.environ.get("CARGO_TARGET_DIR") or "target")
+# scripts/env.sh chooses the same directory.
+DEFAULT_TARGET = pathlib.Path.home() / ".cache/hansard-target" if os.environ.get("CI") else "target"
+TARGET = ROOT / (os.environ.get("CARGO_TARGET_DIR") or DEFAULT_TARGET)
 
 
 @dataclasses.dataclass
@@ -42,7 +44,7 @@ def load() -> tuple[list[Stage], list[Suite]]:
     """Returns the stages and suites in the order in which they run."""
     table = tomllib.loads((ROOT / "tests/suites.toml").read_text())
     stages = [Stage(**row) for row in table["stage"]]
-    suites = [Suite(**row) for row in table["suite"]]
+    suites = [Suite(**row, never_retry=table["never_retry"]) for row in table["suite"]]
     for suite in suites:
         if suite.stage and suite.stage not in (stage.name for stage in stages):
             raise SystemExit(f"tests/suites.toml: suite {suite.name!r} names the unknown stage {suite.stage!r}")
