@@ -21,6 +21,7 @@ deps: ## Install missing build dependencies
 
 deps-test: ## Install test dependencies, so that `make test` needs neither root nor network access
 	@scripts/deps.sh build test
+	@cargo fetch --locked --quiet
 	@scripts/tools.sh all >/dev/null
 	@for sdk in $(SDKS); do sdk/$$sdk/run.sh installed; done
 
@@ -44,7 +45,7 @@ faults: deps-faults deps-test ## Run the fault tests of CI (needs root)
 	@$(ENV) && exec scripts/suites.py make faults
 
 nightly: deps-faults deps-test ## Run a failed nightly part, or else the oldest, and record the result in tests/nightly.tsv | PART=name or all, SEED=number
-	@$(ENV) && exec scripts/suites.py nightly '$(PART)' '$(SEED)'
+	@$(ENV) && REQUIRE_BROWSERS=1 exec scripts/suites.py nightly '$(PART)' '$(SEED)'
 
 bench: dist ## Run the manual's benchmarks (needs an idle machine) | TURNS=3, SECONDS_EACH=10, LARGE=1, BESIDE='command that benchmarks another system'
 	@scripts/deps.sh bench

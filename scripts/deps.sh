@@ -96,7 +96,8 @@ fi
 root=()
 if [ "$(id -u)" != 0 ]; then
     command -v sudo >/dev/null || {
-        echo "deps: missing: ${packages[*]:-the package lists}; run as root: make deps-test" >&2
+        echo "deps: missing: ${packages[*]:-the package lists}; run this as root, and then try again:" >&2
+        echo "    apt-get update && apt-get install --no-install-recommends ${packages[*]}" >&2
         exit 1
     }
     root=(sudo)

@@ -21,6 +21,12 @@ RUST_TESTS = """
 #[test] fn hangs() { loop { std::thread::park() } }
 #[test] fn exits() { std::process::exit(0) }
 """
+NESTED_RUN = """
+import signal
+from runner import jobs, process, table
+signal.signal(signal.SIGTERM, lambda *_: process.interrupted.set())
+jobs.run(jobs.Job.shell(table.Suite("nested", run={script!r})), echo=False)
+"""
 
 
 def states(results):
@@ -108,6 +114,11 @@ class ShellSuites(RunnerCase):
             script = f"if [ \"${{ONLY_TEST:-}}\" = a ]; then {event(name, 'ok')}; else {event('a', 'failed')}; exit 1; fi"
             self.assertEqual(states(self.shell(script, retry=True)), {"a": state})
 
+    def test_timeout_reports_the_running_test_of_a_nested_run(self):
+        (self.folder / "nested.py").write_text(NESTED_RUN.format(script=f"{event('hangs', 'started')}; sleep 600"))
+        (result,) = self.shell(f"PYTHONPATH={table.ROOT}/scripts CARGO_TARGET_DIR=$PWD exec python3 -B nested.py", minutes=0.1)
+        self.assertIn("nested was stopped; still running: hangs", result.failures[0].detail)
+
     def test_stage_reports_its_time_and_cpu_use(self):
         self.assertEqual(report.Usage(12, 2100, 550).since(report.Usage(2, 100, 50)), "10 s, CPUs 75% busy")
         self.assertEqual(report.Usage(12).since(report.Usage(2)), "10 s")
@@ -129,8 +140,18 @@ class Nightly(RunnerCase):
         self.assertEqual(rows["red part"]["repeat"], "make nightly PART='red part' SEED=7")
         self.assertEqual(nightly.by_urgency(["green", "new", "red part"], rows), ["red part", "new", "green"])
 
+    def test_skipped_tests_are_recorded(self):
+        path = self.folder / "nightly.tsv"
+        path.touch()
+        nightly.record(path, "part", "abc", "1", self.shell("true") + self.shell("echo SKIPPED: no browser"))
+        self.assertEqual(nightly.read(path)["part"]["result"], "passed, 1 skipped")
+
 
 class Table(unittest.TestCase):
+    def test_safety_verdict_is_protected_in_every_suite(self):
+        for suite in table.load()[1]:
+            self.assertIn("cli/system::failover::", suite.never_retry)
+
     def test_every_rust_test_has_a_suite(self):
         self.assertIn("", [prefix for suite in table.load()[1] for prefix in suite.tests])
 

@@ -77,7 +77,13 @@ def run(job: Job, *, echo: bool) -> Result:
                     print(text, flush=True)
 
         command = job.command + [test.removeprefix(job.prefix) for test in job.tests]
-        status = process.run(command, job.folder, job.variables, job.suite.minutes * 60, on_line)
+        try:
+            status = process.run(command, job.folder, job.variables, job.suite.minutes * 60, on_line)
+        except KeyboardInterrupt:
+            # A suite may run this runner again. If that suite times out, its report ends with this line.
+            if parser.running:
+                print(f"-- {job.name} was stopped; still running: {', '.join(sorted(parser.running))}", flush=True)
+            raise
     tests, complete = parser.results(job.name, status), parser.is_complete(status)
     if complete:
         missing = set(job.tests) - {test.name for test in tests}

@@ -25,7 +25,7 @@ def by_urgency(parts: list[str], rows: dict[str, Row]) -> list[str]:
     """Sorts parts: first those that failed, then those that never ran, then the others from the oldest."""
 
     def key(part: str) -> tuple[bool, str]:
-        return (rows[part]["result"] == "passed", rows[part]["when"]) if part in rows else (True, "")
+        return (rows[part]["result"].startswith("passed"), rows[part]["when"]) if part in rows else (True, "")
 
     return sorted(parts, key=key)
 
@@ -34,13 +34,14 @@ def record(path: pathlib.Path, part: str, commit: str, seed: str, results: list[
     """Replaces the row of a part."""
     failures = [test.name for result in results for test in result.failures]
     flaky = [test.name for result in results for test in result.tests if test.state == "flaky"]
+    skipped = sum(test.state == "skipped" for result in results for test in result.tests)
     rows = read(path)
     rows[part] = {
         "part": part,
         "commit": commit,
         "when": datetime.datetime.now(datetime.UTC).strftime("%Y-%m-%d %H:%M"),
         "minutes": f"{sum(result.seconds for result in results) / 60:.0f}",
-        "result": f"{len(failures)} failed" if failures else "passed",
+        "result": (f"{len(failures)} failed" if failures else "passed") + (f", {skipped} skipped" if skipped else ""),
         "seed": seed,
         "failures": "; ".join(failures) or "-",
         "flaky": "; ".join(flaky) or "-",

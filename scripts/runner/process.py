@@ -52,8 +52,9 @@ def run(
         finally:
             if process.poll() is None:
                 stop(process)
-    if partial:
-        on_line(partial.decode(errors="replace"))
+        # A stopped program may say what it was doing.
+        for line in (partial + output.read()).splitlines():
+            on_line(line.decode(errors="replace"))
     return status
 
 
