@@ -4,7 +4,8 @@
 # Usage: scripts/packages.sh PROGRAM FOLDER. It needs root for chroot.
 #
 # The package and the image's content run on a minimal Debian, each as its own user. INSTALL=1 also tests `cargo
-# install` from git. Each test starts three nodes and a router, sends a message, and reads it back.
+# install` from git. Each test starts three nodes and a router, sends a message, reads it back,
+# and fetches the web client.
 set -euo pipefail
 
 program=$1
@@ -48,6 +49,11 @@ eval "$("$hansard" dev env alice --data data)"
 "$hansard" room create packaged >/dev/null
 "$hansard" send packaged "out of the package" >/dev/null
 "$hansard" history packaged | grep -q "out of the package"
+# The minimal Debian has no HTTP client, so bash makes the requests.
+port=$(grep -o 'http://localhost:[0-9]*' dev.log | head -n 1 | cut -d : -f 3)
+get() { bash -c 'exec 4<>"/dev/tcp/127.0.0.1/$0" && printf "GET %s HTTP/1.0\r\nHost: localhost:$0\r\nAccept-Encoding: identity\r\n\r\n" "$1" >&4 && cat <&4' "$port" "$1"; }
+script=$(get / | grep -ao 'src="/assets/[^"]*\.js"' | head -n 1 | cut -d '"' -f 2)
+get "$script" | grep -aqi '^content-type: .*javascript'
 "$hansard" node status --data data/node1 | grep -q "^ready"
 exec 3>&-
 wait
