@@ -14,7 +14,7 @@ SDKS := python typescript
 .PHONY: help deps deps-test deps-faults build dist up test faults nightly bench instructions properties fuzz sim seeded-bugs failpoints chaos upgrade k8s-test packages sdk-packages lint gen docs web fmt env
 
 help: ## List the targets
-	@awk -F ':.*## ' '/^[a-z-]+:.*## / { gsub(/ [|] /, sprintf("\n%22s", ""), $$2); printf "  make %-12s %s\n", $$1, $$2 }' Makefile
+	@awk -F ':.*## ' '/^[a-z0-9-]+:.*## / { gsub(/ [|] /, sprintf("\n%22s", ""), $$2); printf "  make %-12s %s\n", $$1, $$2 }' Makefile
 
 deps: ## Install missing build dependencies
 	@scripts/deps.sh build

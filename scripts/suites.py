@@ -44,8 +44,9 @@ def with_build(plan: Plan) -> Plan:
 def run_plan(plan: Plan, all_suites: list[Suite]) -> list[Result]:
     """Runs stages in order, until a gate fails."""
     results: list[Result] = []
-    for stage, suites in plan:
-        print(f"== stage: {stage.name}", flush=True)
+    print(f"Logs are written to {jobs.LOGS}", flush=True)
+    for number, (stage, suites) in enumerate(plan, 1):
+        print(f"== stage {number} of {len(plan)}: {stage.name}", flush=True)
         start = report.Usage.now()
         work: list[Job] = []
         for suite in suites:
