@@ -23,7 +23,7 @@ def create_secrets() -> Namespace:
 def with_helm(image: str = IMAGE, chart: str = CHART) -> Namespace:
     namespace = create_secrets()
     # A null class selects the cluster's default.
-    values = manual(PAGE, "storageClass:", {"REGISTRY/hansard:0.3.0": image, "fast-ssd": "null"})
+    values = manual(PAGE, "storageClass:", {"REGISTRY/hansard:0.4.0": image, "fast-ssd": "null"})
     pathlib.Path("values.yaml").write_text(values)
     run(manual(PAGE, "helm install", {CHART: chart}))
     namespace.start_client()
@@ -46,7 +46,7 @@ def with_kustomize() -> Namespace:
     namespace = create_secrets()
     overlay = pathlib.Path("deploy/k8s/overlays/production")
     overlay.mkdir()
-    text = manual(PAGE, "kind: Kustomization", {"REGISTRY/": "", "0.3.0": "test"})
+    text = manual(PAGE, "kind: Kustomization", {"REGISTRY/": "", "0.4.0": "test"})
     (overlay / "kustomization.yaml").write_text(f"{text}  - {json.dumps(shrink_cpu_requests())}\n")
     run(manual(PAGE, "apply -k"))
     namespace.wait_for_rollouts()

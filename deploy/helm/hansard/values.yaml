@@ -2,7 +2,7 @@
 # docs/operate/install-kubernetes.md for the steps and the required Secrets. Unknown values are rejected.
 
 # The image in your registry, preferably with a digest: registry.example.com/hansard@sha256:…
-image: hansard:0.3.0
+image: hansard:0.4.0
 # Credentials for a private registry: [{name: my-registry}]
 imagePullSecrets: []
 

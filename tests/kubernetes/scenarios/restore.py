@@ -19,7 +19,7 @@ PAGE = "restore-kubernetes"
 
 def apply_job(name: str, replacements: dict[str, str], *arguments: str) -> None:
     arguments = ("--by=first operator", "--by=second operator", *arguments)
-    replacements = replacements | {"hansard:0.3.0": IMAGE, "--by=NAME, --by=NAME": ", ".join(arguments)}
+    replacements = replacements | {"hansard:0.4.0": IMAGE, "--by=NAME, --by=NAME": ", ".join(arguments)}
     run("kubectl apply -f -", substitute(pathlib.Path(f"deploy/k8s/{name}.yaml").read_text(), replacements))
 
 
