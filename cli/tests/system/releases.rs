@@ -39,6 +39,14 @@ impl Mixed {
         }
     }
 
+    /// Replaces the processes in order, and waits after each one until more messages are acked.
+    async fn roll_out<'a>(&mut self, names: impl IntoIterator<Item = &'a str>, program: &Path, traffic: &Traffic) {
+        for name in names {
+            self.replace(name, program).await;
+            traffic.wait_for_more(20).await;
+        }
+    }
+
     async fn stop(&mut self, name: &str) {
         if let Some(at) = self.replaced.iter().position(|(replaced, _)| replaced == name) {
             let (_, mut child) = self.replaced.swap_remove(at);
@@ -97,10 +105,7 @@ async fn rolling_upgrade_can_be_rolled_back_until_the_level_rises() {
     let mut mixed = Mixed { cluster, replaced: Vec::new() };
     let traffic = Traffic::start(&mixed.cluster, 6).await;
     traffic.wait_for_total(200).await;
-    for name in ["node1", "router1", "node2", "router2"] {
-        mixed.replace(name, &current).await;
-        traffic.wait_for_more(20).await;
-    }
+    mixed.roll_out(["node1", "router1", "node2", "router2"], &current, &traffic).await;
     let operator = client(&mixed.cluster, "alice").await;
     let level = mixed.status().await.level;
     // The old node may be the leader of `meta`. It knows no higher level, so the call may succeed without effect.
@@ -108,12 +113,13 @@ async fn rolling_upgrade_can_be_rolled_back_until_the_level_rises() {
         assert_eq!(refused.reason(), Some("UPGRADE_WAITS"), "{refused}");
     }
 
-    for (name, program) in [("node1", &released), ("node1", &current), ("node3", &current)] {
-        mixed.replace(name, program).await;
-        traffic.wait_for_more(20).await;
-    }
+    mixed.roll_out(["node3"], &current, &traffic).await;
+
+    let all = ["node1", "node2", "node3", "router1", "router2"];
+    mixed.roll_out(all, &released, &traffic).await;
+    mixed.roll_out(all, &current, &traffic).await;
     let status = mixed.status().await;
-    assert_eq!(status.level, level, "one node was of the earlier release");
+    assert_eq!(status.level, level, "the level waits for an operator");
     assert!(status.upgrade_waits_for.contains("hansard cluster upgrade"), "{}", status.upgrade_waits_for);
     let room = operator.create_room("levels", "", Visibility::Private).await.expect("a room").id;
     let seq = operator.send(&room, "shipped").await.expect("sent").seq;
@@ -197,7 +203,7 @@ async fn an_upgraded_cluster_adds_shards_once_its_routers_are_upgraded() {
 
 // Promise rolling-upgrades.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_cluster_with_offices_is_upgraded_under_load() {
+async fn a_cluster_with_offices_is_upgraded_and_rolled_back_under_load() {
     let has_offices =
         |program: &PathBuf| Command::new(program).args(["dev", "cut", "--help"]).output().unwrap().status.success();
     let Some(released) = std::env::var_os("RELEASED_HANSARD").map(PathBuf::from).filter(has_offices) else {
@@ -205,13 +211,14 @@ async fn a_cluster_with_offices_is_upgraded_under_load() {
         return;
     };
     let cluster =
-        Cluster::start_with_command(Command::new(released), &["--offices", "--no-search", "--no-files", "--no-push"]);
+        Cluster::start_with_command(Command::new(&released), &["--offices", "--no-search", "--no-files", "--no-push"]);
     let mut mixed = Mixed { cluster, replaced: Vec::new() };
     let traffic = Traffic::start(&mixed.cluster, 4).await;
-    for name in ["router1", "node1", "node2", "node3", "router3", "node4", "node5", "node6", "router2"] {
-        mixed.replace(name, &current()).await;
-        traffic.wait_for_more(20).await;
-    }
+    let all = ["router1", "node1", "node2", "node3", "router3", "node4", "node5", "node6", "router2"];
+    mixed.roll_out(all, &current(), &traffic).await;
+    mixed.roll_out(all, &released, &traffic).await;
+    assert_eq!(mixed.status().await.level, 3);
+    mixed.roll_out(all, &current(), &traffic).await;
     client(&mixed.cluster, "operator1").await.upgrade_cluster().await.expect("all nodes can serve the next level");
     traffic.wait_for_more(20).await;
     let status = mixed.status().await;
