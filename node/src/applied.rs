@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 
 const SHARD_INDEX: &str = "hansard_node_shard_applied_index";
+const SHARD_ASSIGNED: &str = "hansard_node_shard_assigned";
 const REVISIONS: [&str; 2] = ["hansard_node_directory_revision", "hansard_router_directory_revision"];
 
 /// The applied index of each shard, and the revision of the user directory that nodes send to routers.
@@ -24,9 +25,11 @@ impl AppliedPositions {
     }
 
     /// Whether the process with this metrics page has reached these positions. Shards that it does not host are
-    /// ignored.
+    /// ignored. So is a replica that has moved away, which receives no more entries and is removed later.
     pub fn reached_by(&self, page: &str) -> bool {
-        let mut reported = positions(page).peekable();
+        let unassigned: Vec<&str> =
+            page.lines().filter_map(|line| line.strip_prefix(SHARD_ASSIGNED)?.strip_suffix(" 0")).collect();
+        let mut reported = positions(page).filter(|(name, _)| !unassigned.contains(name)).peekable();
         reported.peek().is_some() && reported.all(|(name, position)| self.0.get(name) <= Some(&position))
     }
 }
@@ -55,6 +58,14 @@ mod tests {
         assert!(pages.iter().all(|page| !target.reached_by(page)));
         assert!(target.reached_by(&node(3, &[("a", 10), ("b", 5)])));
         assert!(target.reached_by(&node(3, &[("b", 5)])));
+    }
+
+    #[test]
+    fn a_replica_that_has_moved_away_is_not_awaited() {
+        let target = AppliedPositions::highest(&[node(3, &[("a", 9)])]);
+        let behind = |assigned| format!("{}{SHARD_ASSIGNED}{{shard=\"a\"}} {assigned}\n", node(3, &[("a", 8)]));
+        assert!(!target.reached_by(&behind(1)));
+        assert!(target.reached_by(&behind(0)));
     }
 
     #[test]

@@ -2,7 +2,7 @@
 
 use std::{collections::BTreeMap, fmt};
 
-use hansard_domain::{ShardId, office};
+use hansard_domain::{ShardId, office, read};
 use prometheus_client::{
     encoding::{DescriptorEncoder, EncodeMetric},
     metrics::gauge::ConstGauge,
@@ -21,7 +21,7 @@ pub(super) fn led_count(node: &Node) -> usize {
 /// Reads one metric from a replica. Returns `None` if the metric does not apply to the replica.
 type Reading = fn(&Node, &Replica) -> Option<i64>;
 
-const READINGS: [(&str, &str, Reading); 10] = [
+const READINGS: [(&str, &str, Reading); 11] = [
     ("node_shard_term", "The shard's Raft term", |_, replica| Some(replica.leadership().borrow().term as i64)),
     ("node_shard_leads", "Whether this node leads the shard", |_, replica| Some(i64::from(replica.is_leader()))),
     ("node_shard_applied_index", "Index of the last applied entry", |_, replica| {
@@ -62,13 +62,18 @@ const READINGS: [(&str, &str, Reading); 10] = [
         let shard = node.member.host.get(replica.id())?;
         shard.lease_state().map(|_| shard.pending_responses() as i64)
     }),
+    ("node_shard_time_index_complete", "Whether the time index covers all of the shard's data", |_, replica| {
+        // An empty shard has nothing to index, and gets its index after its first write.
+        let has_index = replica.id() != ShardId::META && replica.status().record.size > 0;
+        has_index.then(|| read::is_time_index_complete(&replica.rows()).ok().map(i64::from))?
+    }),
 ];
 
 pub(super) fn encode(node: &Node, state_bytes: u64, encoder: &mut DescriptorEncoder<'_>) -> Result<(), fmt::Error> {
     let mut hosted: Vec<Replica> = node.member.replicas().collect();
     hosted.sort_unstable_by_key(Replica::id);
-    for (name, help, read) in READINGS {
-        encode_per_shard(encoder, name, help, hosted.iter().map(|replica| (replica.id(), read(node, replica))))?;
+    for (name, help, reading) in READINGS {
+        encode_per_shard(encoder, name, help, hosted.iter().map(|replica| (replica.id(), reading(node, replica))))?;
     }
     let help = "Estimated size of the shard's state on disk in bytes";
     let bytes = shares(state_bytes, &hosted);
@@ -84,6 +89,11 @@ pub(super) fn encode(node: &Node, state_bytes: u64, encoder: &mut DescriptorEnco
     let help = "The revision of placement and revocations that this node has applied";
     let revision = encoder.encode_descriptor("node_directory_revision", help, None, kind)?;
     ConstGauge::new(view.revision as i64).encode(revision)?;
+    let assigned = hosted.iter().map(Replica::id).filter(|shard| *shard != ShardId::META).map(|shard| {
+        let is_assigned = view.place_or_forming(shard).is_some_and(|place| place.has_replica(node.member.local.id));
+        (shard, Some(i64::from(is_assigned)))
+    });
+    encode_per_shard(encoder, "node_shard_assigned", "Whether the placement assigns the shard to this node", assigned)?;
     let mut names = encoder.encode_descriptor(
         "node_shard_name",
         "Always 1; maps each shard on this node to its name",
