@@ -2,15 +2,13 @@
 
 import datetime
 import pathlib
-import re
 import secrets
 
 from compare import Release
-from observer import PAGE_SIZE, SERVICES, Cluster, eventually, http
+from observer import PAGE_SIZE, SERVICES, Cluster, eventually
 
 RECORDED_LEVEL = 3
 RAISED_LEVEL = 4
-DIRECTORY_REVISION = re.compile(rb"^hansard_(?:node|router)_directory_revision (\d+)$", re.MULTILINE)
 release = Release(pathlib.Path(__file__).resolve().parent / "5bf2861", strict=True)
 
 for service, methods in {
@@ -49,21 +47,6 @@ def wait_until_applied(cluster: Cluster) -> None:
     cluster.run("dev", "wait", "--data", cluster.data)
 
 
-def wait_for_meta(cluster: Cluster) -> None:
-    """Waits until all nodes and routers have every acknowledged change of `meta`.
-
-    Unlike `wait_until_applied`, it does not wait for a replica that has moved away. The recorded offices have one, and
-    its node keeps it for a minute.
-    """
-
-    def revisions() -> list[int]:
-        pages = (http("GET", process["metrics"])[2] for process in cluster.ready["nodes"] + cluster.ready["routers"])
-        return [int(revision) for page in pages for revision in DIRECTORY_REVISION.findall(page)]
-
-    newest = max(revisions())
-    eventually("all nodes and routers have the newest revision of meta", lambda: min(revisions()) >= newest)
-
-
 def raise_level(cluster: Cluster, operator: str = "alice") -> None:
     """Runs `hansard cluster upgrade`, and waits until the new level is in effect on all nodes and routers."""
 
@@ -75,7 +58,7 @@ def raise_level(cluster: Cluster, operator: str = "alice") -> None:
     # The upgrade is refused until the leader of `meta` has heard from every node.
     eventually("all nodes report their levels", lambda: "hansard cluster upgrade" in status()["upgradeWaitsFor"])
     cluster.run("cluster", "upgrade", caller=operator)
-    wait_for_meta(cluster)
+    wait_until_applied(cluster)
     level = status()["level"]
     assert level == RAISED_LEVEL, f"the upgrade led to level {level}"
 

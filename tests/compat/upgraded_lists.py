@@ -6,12 +6,13 @@ Each user therefore gets filler rooms before the level rises, so that a list omi
 
 import json
 import pathlib
+import re
 from collections.abc import Iterable
 
 from compare import past
-from observer import Cluster, eventually, observe_rooms, query_runner
+from observer import Cluster, eventually, http, observe_rooms, query_runner
 from observer_5bf2861 import PEOPLE, SCHEDULING_USERS, SMALL, observe_main, observe_personal, observe_scheduled
-from upgraded_cluster import RAISED_LEVEL, change, from_now, raise_level, release, room_shards
+from upgraded_cluster import RAISED_LEVEL, change, from_now, raise_level, release
 
 STAFF = ("alice", "bob", "carol", "dave")
 USERS = (*STAFF, *PEOPLE, *SCHEDULING_USERS)
@@ -26,6 +27,7 @@ LISTS = (
 )
 # One more than FEW_ROOMS in domain/src/read/newest_first.rs.
 FILLERS_PER_SHARD = 5
+INDEX_COMPLETE = re.compile(rb"^hansard_node_shard_time_index_complete\S+ (\d)$", re.MULTILINE)
 NO_WORKERS = ("--no-push", "--no-search", "--no-files", "--no-webhooks")
 
 Responses = dict[str, dict]
@@ -80,18 +82,11 @@ def create_fillers(cluster: Cluster, user: str) -> list[str]:
 
 
 def raise_and_build_index(cluster: Cluster) -> None:
-    """Raises the level, and waits until each shard has built its index.
-
-    Nodes do not report the build. Without workers and clients, however, a build step is the only Raft entry that adds
-    nothing to the audit log. One step indexes 1,000 items, which is more than these shards have.
-    """
-
-    def unaudited_entries() -> list[int]:
-        return [int(shard["appliedIndex"]) - int(shard["recordSize"]) for shard in room_shards(cluster)]
-
-    after_one_step = [count + 1 for count in unaudited_entries()]
+    """Raises the level, and waits until both shards have built their indexes."""
+    complete = lambda: INDEX_COMPLETE.findall(http("GET", cluster.ready["nodes"][0]["metrics"])[2])
+    assert complete() == [b"0", b"0"], complete()
     raise_level(cluster)
-    eventually("each shard has built its time index", lambda: unaudited_entries() == after_one_step)
+    eventually("each shard has built its time index", lambda: complete() == [b"1", b"1"])
 
 
 def read_lists(cluster: Cluster, page_size: int = 100) -> Responses:

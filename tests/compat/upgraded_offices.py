@@ -14,7 +14,7 @@ from upgraded_cluster import (
     release,
     room_shards,
     run_approved,
-    wait_for_meta,
+    wait_until_applied,
 )
 
 OPERATOR = "operator1"
@@ -40,15 +40,15 @@ def check_offices(hansard: str, folder: pathlib.Path) -> None:
 
 def raise_all_shards(cluster: Cluster) -> None:
     """Raises the level, and waits until each of the idle shards has recorded it."""
-    sizes = lambda: [int(shard["recordSize"]) for shard in room_shards(cluster, OPERATOR)]
-    before = sizes()
+    sizes = lambda: [int(shard.get("recordSize", 0)) for shard in room_shards(cluster, OPERATOR)]
+    before = eventually("each shard has reported its size", lambda: all(now := sizes()) and now)
     raise_level(cluster, OPERATOR)
     eventually("each shard has the new level", lambda: all(new > old for new, old in zip(sizes(), before, strict=True)))
 
 
 def set_office(cluster: Cluster, site: str, *options: str) -> None:
     run_approved(cluster, OPERATORS, "cluster", "office", "set", site, *options)
-    wait_for_meta(cluster)
+    wait_until_applied(cluster)
 
 
 def ack_provisionally(cluster: Cluster, room: str) -> None:
@@ -66,7 +66,7 @@ def ack_provisionally(cluster: Cluster, room: str) -> None:
 def confine_shard(cluster: Cluster) -> None:
     """A member in Bangalore writes to a room that is stored only in Boston and Denver."""
     cluster.run("cluster", "shards", "add", "1", "--confined", "boston,denver", caller=OPERATOR)
-    wait_for_meta(cluster)
+    wait_until_applied(cluster)
     room = change(cluster, "paul", "CreateRoom", name="confined")["room"]
     assert room["confined"] == ["boston", "denver"], room
     change(cluster, "paul", "InviteMember", room=room["id"], person=cluster.person("ruth"))
