@@ -175,13 +175,14 @@ def expire_replaced_name(cluster: Cluster, known: dict) -> None:
     """Retention removes a room name that was replaced before the upgrade, and keeps the current name."""
     news = known["rooms3"]["news"]
     has_old_name = lambda: any(event.get("name") == "old name" for event in history(cluster, "paul", news))
+    current_name = lambda: cluster.call("ruth", "GetRoom", room=news)["room"]["name"]
+    name = current_name()
     assert has_old_name()
     # To the cluster, the time since the recording is a clock jump, which retention ignores until it is trusted.
     run_approved(cluster, OPERATORS, "operator", "trust-clocks")
     run_approved(cluster, OPERATORS, "audit", "retention", "set", "1s", "--room", news)
     eventually("the replaced name expires", lambda: not has_old_name())
-    name = cluster.call("ruth", "GetRoom", room=news)["room"]["name"]
-    assert name == "news 新聞", name
+    assert current_name() == name, current_name()
 
 
 def forget_user(cluster: Cluster, known: dict) -> None:

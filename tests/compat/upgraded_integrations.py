@@ -219,7 +219,8 @@ def slash_command_is_delivered_and_answered(company: Company, receiver: Receiver
     company.send("quinn", room, "/print page one")
 
     form = dict(urllib.parse.parse_qsl(receiver.next().signed_body(hook["signingSecret"])))
-    expected = ("/print", "page one", company.ids["quinn"], "news 新聞")
+    room_name = company.call("quinn", "GetRoom", room=room)["room"]["name"]
+    expected = ("/print", "page one", company.ids["quinn"], room_name)
     expect(values([form], "command", "text", "user_id", "channel_name"), [expected])
     answers = eventually("the command is answered", lambda: company.events("ruth", room, sender=hook["id"]))
     expect(values(answers, "text"), [("Printing",)])

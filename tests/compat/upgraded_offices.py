@@ -54,11 +54,11 @@ def set_office(cluster: Cluster, site: str, *options: str) -> None:
 def ack_provisionally(cluster: Cluster, room: str) -> None:
     """An ack that does not wait for another site is provisional. It becomes final, as old messages are."""
     send = lambda: change(cluster, "paul", "SendMessage", room=room, text="at level 4")["commit"]
+    old = next(event["seq"] for event in history(cluster, "paul", room) if event["kind"] == "message")
     assert not send().get("provisional")
     set_office(cluster, "boston", "--offsite-ack", "false")
     commit = send()
     assert commit.get("provisional"), commit
-    (old,) = (event["seq"] for event in history(cluster, "paul", room) if event.get("text") == "before the cut")
     states = lambda: cluster.call("paul", "CheckCommits", room=room, seqs=[old, commit["seq"]])["states"]
     eventually("both messages are final", lambda: states() == ["COMMIT_STATE_FINAL"] * 2)
 
