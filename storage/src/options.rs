@@ -1,5 +1,6 @@
 //! The store's options, with the defaults for production.
 
+use std::io::{self, Write};
 use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::Duration;
@@ -158,6 +159,7 @@ const ADVICE: &str = "check the disk and its free space, then restart the node. 
 /// Aborts the process. After a failed write or sync, the in-memory state may no longer match the disk.
 fn abort(what: &str) {
     tracing::error!(what, advice = ADVICE, "storage failed, exiting");
-    eprintln!("hansard: storage failed, exiting: {what}; {ADVICE}");
+    // `eprintln!` panics if the write fails. In a test, it also writes to a buffer that the abort discards.
+    let _ = writeln!(io::stderr(), "hansard: storage failed, exiting: {what}; {ADVICE}");
     std::process::abort();
 }
