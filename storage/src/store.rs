@@ -370,7 +370,8 @@ impl Background {
         let thread = std::thread::Builder::new().name("store-flush".into()).spawn(move || {
             for tick in 0_u32.. {
                 let stopped = locked(&thread_stop.0);
-                let (stopped, _) = thread_stop.1.wait_timeout(stopped, TICK).unwrap_or_else(PoisonError::into_inner);
+                let waited = thread_stop.1.wait_timeout_while(stopped, TICK, |stopped| !*stopped);
+                let (stopped, _) = waited.unwrap_or_else(PoisonError::into_inner);
                 if *stopped {
                     return;
                 }
