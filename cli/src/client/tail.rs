@@ -102,7 +102,9 @@ impl Printer {
                 }
                 GapReason::Unspecified => "not shown",
             };
-            return print::line(&format!("-- {} to {}: {reason}", gap.from_seq, gap.to_seq));
+            let (from, to) = (gap.from_seq, gap.to_seq);
+            let seqs = if from == to { from.to_string() } else { format!("{from} to {to}") };
+            return print::line(&format!("-- {seqs}: {reason}"));
         }
         let mut object = render::object(gap)?;
         object.insert("kind".into(), "gap".into());
