@@ -18,7 +18,8 @@ use crate::{child_output::violations, growth, offices};
 /// The maximum number of seeds per bug. The rarest bug shows in about one seed in twenty.
 pub(crate) const SEEDS: u64 = 100;
 
-/// The bugs that the simulation may miss because another safeguard masks them, with the tests that detect each.
+/// The bugs that the simulation may miss, with the tests that detect each. Either another safeguard masks the bug, or
+/// it needs what no run has: files, workers, backups, branches of confined rooms, or a long snapshot transfer.
 const ELSEWHERE: [(Bug, &str); 15] = [
     (Bug::DamageTruncatesLog, "storage/tests/damage.rs"),
     (Bug::OwnRowsUnchecked, "storage/tests/snapshot.rs"),
@@ -35,19 +36,6 @@ const ELSEWHERE: [(Bug, &str); 15] = [
     (Bug::ManifestWithoutNewShard, "cli/src/backup/point.rs"),
     (Bug::ErasureOfOtherPartForgotten, "cli/src/backup/catalog_tests.rs"),
     (Bug::RestoreDropsConfinement, "domain/src/properties/shards.rs"),
-];
-
-/// The bugs that no seed can trigger: a run has no files, workers, backups or branches of confined rooms, and ends
-/// before the log has waited for a copy.
-const OUT_OF_REACH: [Bug; 8] = [
-    Bug::LogPurgedDuringTransfer,
-    Bug::NoteDeletesFile,
-    Bug::BranchLeavesConfinement,
-    Bug::WorkerKeepsOldShardList,
-    Bug::PartMissingLooksComplete,
-    Bug::ManifestWithoutNewShard,
-    Bug::ErasureOfOtherPartForgotten,
-    Bug::RestoreDropsConfinement,
 ];
 
 /// The bugs that show only under faults that the product detects within documented limits. A seed may exceed those
@@ -100,9 +88,12 @@ pub(crate) fn plant(name: &str) -> Result<()> {
     Ok(())
 }
 
-/// Returns the bugs with these comma-separated names, or all bugs.
+/// Returns the bugs with these comma-separated names, or all bugs that the simulation must detect.
 pub(crate) fn select(names: Option<&str>) -> Result<Vec<Bug>> {
-    names.map_or_else(|| Ok(Bug::ALL.to_vec()), |names| names.split(',').map(named).collect())
+    match names {
+        Some(names) => names.split(',').map(named).collect(),
+        None => Ok(Bug::ALL.iter().copied().filter(|bug| elsewhere(*bug).is_none()).collect()),
+    }
 }
 
 /// The first seed that detected a bug.
@@ -153,9 +144,6 @@ fn elsewhere(bug: Bug) -> Option<&'static str> {
 }
 
 fn hunt(bug: Bug, first: u64, seeds: u64) -> Result<Option<Caught>> {
-    if OUT_OF_REACH.contains(&bug) {
-        return Ok(None);
-    }
     let limits = WITHIN_LIMITS.contains(&bug);
     let range = match bug {
         _ if GROWTH_BUGS.contains(&bug) => growth::FIRST_SEED,
