@@ -152,6 +152,12 @@ class Table(unittest.TestCase):
         for suite in table.load()[1]:
             self.assertIn("cli/system::failover::", suite.never_retry)
 
+    def test_protected_browser_tests_exist(self):
+        sources = "".join(path.read_text() for path in (table.ROOT / "web/test").rglob("*.ts"))
+        names = [name for name in table.load()[1][0].never_retry if "::" not in name]
+        self.assertTrue(names)
+        self.assertEqual([name for name in names if f"test('{name}" not in sources], [])
+
     def test_every_rust_test_has_a_suite(self):
         self.assertIn("", [prefix for suite in table.load()[1] for prefix in suite.tests])
 
