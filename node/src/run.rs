@@ -249,8 +249,9 @@ async fn start(config: NodeConfig, seams: Seams) -> Result<NodeHandle, RunError>
 
 /// Waits briefly for the shards' tasks to finish, so that the directory is unlocked when this returns.
 async fn release(store: Store) {
+    let lock = store.into_lock();
     let until = Instant::now() + LINGER;
-    while store.is_shared() && Instant::now() < until {
+    while lock.is_shared() && Instant::now() < until {
         tokio::time::sleep(Duration::from_millis(5)).await;
     }
 }

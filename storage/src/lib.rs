@@ -70,7 +70,7 @@ pub use snapshot::{
 };
 pub use state::{RowsView, ShardRows};
 pub use stats::{Stats, StatsView};
-pub use store::Store;
+pub use store::{Store, StoreLock};
 
 /// Locks `mutex`, even if a thread panicked while holding it.
 fn locked<T: ?Sized>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {

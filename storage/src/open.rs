@@ -41,7 +41,7 @@ enum Repair {
 pub(crate) fn open(options: &Options, seams: Seams) -> Result<Inner, OpenError> {
     check(options)?;
     let disk = seams.disk;
-    let lock = take_lock(disk.as_ref(), options)?;
+    let lock = Arc::from(take_lock(disk.as_ref(), options)?);
     let stored = Identity::read(disk.as_ref())?;
     if let (Some(Identity { cluster: Some(found), .. }), Some(expected)) = (stored, options.cluster)
         && found != expected
@@ -92,6 +92,7 @@ pub(crate) fn open(options: &Options, seams: Seams) -> Result<Inner, OpenError> 
         encryptor.clone(),
         Arc::clone(&seams.fatal),
         Arc::clone(&stats),
+        Arc::clone(&lock),
     ));
     let row = directory::store_row(identity.store, identity.cluster);
     tables.write(vec![WriteOp::Put(directory::store_key().into(), row.into())]).map_err(unreadable)?;
@@ -121,7 +122,7 @@ pub(crate) fn open(options: &Options, seams: Seams) -> Result<Inner, OpenError> 
         encryptor,
         reencryptor: Mutex::new(None),
         background: Mutex::new(None),
-        _lock: lock,
+        lock,
     })
 }
 

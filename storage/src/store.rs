@@ -58,7 +58,7 @@ pub(crate) struct Inner {
     /// The thread that re-encrypts rows that are unencrypted or use an older key.
     pub(crate) reencryptor: Mutex<Option<Reencryptor>>,
     /// Declared last, so that the lock is released after everything else is dropped.
-    pub(crate) _lock: Box<dyn DiskLock>,
+    pub(crate) lock: Arc<dyn DiskLock>,
 }
 
 /// The thread that flushes the state and monitors the disk.
@@ -68,10 +68,21 @@ pub(crate) struct Background {
 }
 
 /// A node's open data directory. Dropping the last clone closes it without a flush, since the log restores unflushed
-/// changes. Shard handles do not keep it open: once it is closed, their log operations fail.
+/// changes. The log operations of shard handles then fail, but the directory stays locked until all shard handles and
+/// views are dropped too.
 #[derive(Clone)]
 pub struct Store {
     pub(crate) inner: Arc<Inner>,
+}
+
+/// A share of a data directory's lock, which does not keep the store open. Dropping the last share releases the lock.
+pub struct StoreLock(Arc<dyn DiskLock>);
+
+impl StoreLock {
+    /// Returns whether a store, a shard handle or a view also keeps the directory locked.
+    pub fn is_shared(&self) -> bool {
+        Arc::strong_count(&self.0) > 1
+    }
 }
 
 impl Store {
@@ -304,9 +315,9 @@ impl Store {
         Arc::clone(&self.inner.stats)
     }
 
-    /// Returns whether another clone also keeps the directory open.
-    pub fn is_shared(&self) -> bool {
-        Arc::strong_count(&self.inner) > 1
+    /// Drops this clone but keeps the lock, so that the caller can wait for the directory's other users.
+    pub fn into_lock(self) -> StoreLock {
+        StoreLock(Arc::clone(&self.inner.lock))
     }
 
     /// Writes the queued operations, closes the log and flushes the state. Later operations fail.

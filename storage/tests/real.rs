@@ -71,6 +71,35 @@ fn existing_directory_and_its_files_become_private() {
     }
 }
 
+// Promise replicas-agree: A store never opens while the engine of the previous one can still flush.
+#[test]
+fn directory_stays_locked_until_the_engine_closes() {
+    let dir = tempfile::tempdir().unwrap();
+    let is_locked = || matches!(open_real(dir.path()), Err(OpenError::Locked(_)));
+    let store = open_real(dir.path()).unwrap();
+    let shard = store.shard(id(1)).unwrap();
+    store.close().unwrap();
+    drop(store);
+    assert!(is_locked(), "a shard handle keeps the engine open");
+    let view = shard.rows().view().unwrap();
+    drop(shard);
+    assert!(is_locked(), "a view keeps the engine open");
+    drop(view);
+    open_real(dir.path()).unwrap();
+}
+
+#[test]
+fn lock_is_shared_while_a_shard_handle_exists() {
+    let dir = tempfile::tempdir().unwrap();
+    let store = open_real(dir.path()).unwrap();
+    let shard = store.shard(id(1)).unwrap();
+    store.close().unwrap();
+    let lock = store.into_lock();
+    assert!(lock.is_shared());
+    drop(shard);
+    assert!(!lock.is_shared());
+}
+
 #[test]
 fn second_process_cannot_open_locked_directory() {
     if let Some(dir) = std::env::var_os("HANSARD_TEST_DIR") {

@@ -296,6 +296,7 @@ fn partial_snapshot_is_deleted_when_no_longer_useful() {
     receive_partly(&shard, &chunks);
     target.remove_shard(id(9)).unwrap();
     assert_eq!(keys(&to), 4, "only these rows remain: store ids, next keyspace, former replica and leftovers");
+    drop(shard);
     let shard = target.shard(id(9)).unwrap();
     receive_partly(&shard, &chunks[..2]);
     fill(&shard, 300, 1);

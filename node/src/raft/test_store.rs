@@ -81,7 +81,7 @@ impl TestStore {
                 Err(hansard_storage::OpenError::Locked(_)) => {
                     tokio::time::sleep(std::time::Duration::from_millis(20)).await
                 }
-                _ => return,
+                opened => return drop(opened.expect("the store opens once it is unlocked")),
             }
         }
         panic!("the store is still held");
@@ -94,5 +94,13 @@ impl TestStore {
             let mut engine = self.engine.lock().expect("lock not poisoned");
             *engine = engine.crash(0);
         }
+    }
+}
+
+impl Drop for TestStore {
+    /// Keeps the files of a failed test. A real store that is still open would abort the program if they disappeared,
+    /// which would hide the failure's message.
+    fn drop(&mut self) {
+        self.dir.disable_cleanup(self.kind == Kind::Real && std::thread::panicking());
     }
 }

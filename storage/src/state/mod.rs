@@ -178,8 +178,9 @@ impl Rows for ShardRows {
 
 /// A point-in-time view of one shard's rows.
 pub struct RowsView {
-    tables: Arc<Tables>,
+    /// Keeps the engine open, so it must be dropped before `tables`, which keeps the directory locked.
     view: Box<dyn View>,
+    tables: Arc<Tables>,
     keyspace: Keyspace,
     mark: Option<AppliedMark>,
 }

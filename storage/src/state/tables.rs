@@ -12,6 +12,7 @@ use hansard_failpoint::{self as failpoint, Point};
 use super::directory::{self, Keyspace, ListedShard, ShardRow};
 use super::former_replica::FormerReplica;
 use super::pending_erasures::PendingErasures;
+use crate::disk::DiskLock;
 use crate::encryption::{Encryptor, is_encrypted_block};
 use crate::engine::{Engine, EngineError, MIN_BLOB_BYTES, WriteBatch, WriteOp};
 use crate::error::StoreError;
@@ -98,6 +99,9 @@ pub(crate) struct Tables {
     pub(crate) encryptor: Option<Arc<Encryptor>>,
     fatal: FatalHook,
     stats: Arc<Stats>,
+    /// Keeps the directory locked until the engine has closed, so it is declared after the engine. The engine flushes
+    /// when it closes, and a store that opened before then would read an outdated list of shards and applied marks.
+    _lock: Arc<dyn DiskLock>,
 }
 
 impl Tables {
@@ -108,6 +112,7 @@ impl Tables {
         encryptor: Option<Arc<Encryptor>>,
         fatal: FatalHook,
         stats: Arc<Stats>,
+        lock: Arc<dyn DiskLock>,
     ) -> Self {
         Self {
             pending_erasures: Mutex::new(pending_erasures),
@@ -119,6 +124,7 @@ impl Tables {
             unflushed: AtomicU64::new(0),
             fatal,
             stats,
+            _lock: lock,
         }
     }
 
