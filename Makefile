@@ -47,7 +47,7 @@ faults: deps-faults deps-test ## Run the fault tests of CI (needs root)
 nightly: deps-faults deps-test ## Run a failed nightly part, or else the oldest, and record the result in tests/nightly.tsv | PART=name or all, SEED=number
 	@$(ENV) && REQUIRE_BROWSERS=1 exec scripts/suites.py nightly '$(PART)' '$(SEED)'
 
-bench: dist ## Run the manual's benchmarks (needs an idle machine) | TURNS=3, SECONDS_EACH=10, LARGE=1, BESIDE='command that benchmarks another system'
+bench: dist ## Run the manual's benchmarks (needs an idle machine) | TURNS=3, SECONDS_EACH=10, LARGE=1, USERS=1, BESIDE='command that benchmarks another system'
 	@scripts/deps.sh bench
 	@$(ENV) && exec scripts/bench.py "$${CARGO_TARGET_DIR:-target}/dist/hansard"
 

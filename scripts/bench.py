@@ -7,6 +7,7 @@ Usage: scripts/bench.py HANSARD. Environment variables:
 - BESIDE=COMMAND: benchmarks another system in turns with the standard load, and prints the ratios. The command must
   print `name: value` pairs or a table with one row.
 - LARGE=1: also measures with a million rooms and with ten million stored messages, which takes half an hour.
+- USERS=1: also runs simulated users, up to a million, and saves their reports in target/bench.
 """
 
 import json
@@ -16,9 +17,10 @@ import signal
 import statistics
 import subprocess
 import sys
-import tempfile
 
-import bench_evidence
+import bench_archive
+import bench_users
+from bench_cluster import dev_cluster, run, scratch
 
 HANSARD = sys.argv[1]
 TURNS = int(os.environ.get("TURNS") or 3)
@@ -58,6 +60,8 @@ OTHER_BENCHMARKS = [
     ("silence of a killed leader's rooms", "failover --kills 6",
      ("p50 {led_silence_p50_ms:.0f}, p99 {led_silence_p99_ms:.0f} ms; the others p50 {other_silence_p50_ms:.0f}, "
      "p99 {other_silence_p99_ms:.0f} ms")),
+    ("the same when the leader stops gracefully", "failover --kills 6 --drain",
+     "p50 {led_silence_p50_ms:.0f}, p99 {led_silence_p99_ms:.0f} ms"),
     ("fan-out, 200 followers, 20 messages/s", "fanout --followers 200 --rate 20",
      "p50 {delivery_p50_ms:.1f}, p99 {delivery_p99_ms:.1f} ms, server CPU {server_cpu_us_per_delivery:.1f} us a delivery"),
     ("searches among 1,000,000 messages in 900 rooms", "search --messages 1000000 --rooms 900",
@@ -71,15 +75,10 @@ OTHER_BENCHMARKS = [
 def run_load(arguments):
     """Runs a load on its own cluster and returns the report. Exits if the load fails, for example by losing a message.
     """
-    # Use the checkout's disk, because an in-memory file system makes fsync free.
-    with tempfile.TemporaryDirectory(prefix="bench.", dir=".") as data:
-        command = [HANSARD, "load", *arguments.split(), "--dev", "--data", data, "--output", "json"]
-        if "--seconds" not in command:
-            command += ["--seconds", str(SECONDS)]
-        result = subprocess.run(command, capture_output=True, text=True, check=False)
-    if result.returncode != 0:
-        sys.exit(f"{result.stdout}{result.stderr}bench: {' '.join(command)} failed")
-    report = json.loads(result.stdout)
+    duration = [] if "--seconds" in arguments else ["--seconds", SECONDS]
+    with scratch() as data:
+        output, _ = run(HANSARD, "load", *arguments.split(), *duration, "--dev", "--data", data, "--output", "json")
+    report = json.loads(output)
     # Totals for all nodes. Messages and fsyncs are counted over the same interval, which is longer than the rate's.
     if report.get("fsyncs_per_second") and "messages" in report:
         report["messages_per_flush"] = report["messages"] / (report["fsyncs_per_second"] * report["measured_seconds"])
@@ -171,6 +170,14 @@ def idle_node(shards):
     reports = repeated(f"connect --sessions 1 --shards {shards} --seconds {IDLE_SECONDS}")
     percent = cell([report.get("idle_node_cpu_percent") for report in reports], 2)
     print_row(f"CPU of an idle node, {shards} shards", f"{percent} % of a core")
+    print_memory(f"that is idle, {shards} shards", reports[-1])
+
+
+def startup():
+    with scratch() as folder:
+        for state in ("an empty directory", "existing data"):
+            with dev_cluster(HANSARD, folder) as cluster:
+                print_row(f"startup of `hansard dev` with {state}", f"{cluster.startup_seconds:.1f} s")
 
 
 def main():
@@ -187,10 +194,13 @@ def main():
     print_append_row("standard, the second minute of a cluster", [second_minute])
     print_append_row("one publisher, one in flight", [run_load("append --rooms 1 --publishers 1 --inflight 1 --bytes 200")])
     print_append_row("48 shards", [run_load(f"{STANDARD} --shards 48")])
+    loaded = {"after two minutes of the standard load": second_minute}
     if os.environ.get("LARGE"):
         # The preloaded rows are compacted once, after the next flushes. The warm-up keeps that out of the measurement.
-        print_append_row("beside 1,000,000 rooms", [run_load(f"{STANDARD} --preload-rooms 1000000 --warmup 60")])
-        print_append_row("beside 10,000,000 messages", [run_load(f"{STANDARD} --preload-messages 10000000 --warmup 60")])
+        for count, kind in ((1_000_000, "rooms"), (10_000_000, "messages")):
+            label = f"beside {count:,} {kind}"
+            loaded[label] = run_load(f"{STANDARD} --preload-{kind} {count} --warmup 60")
+            print_append_row(label, [loaded[label]])
         print_append_row("standard, at the end", [run_load(STANDARD)])
     if command:
         compare(ours, theirs)
@@ -199,13 +209,16 @@ def main():
     paced_fanout()
     for shards in IDLE_SHARDS:
         idle_node(shards)
+    for label, report in loaded.items():
+        print_memory(label, report)
     for label, arguments, template in OTHER_BENCHMARKS:
-        report = run_load(arguments)
-        print_row(label, template.format(**report))
-    for label, result in bench_evidence.rows(HANSARD, 1_000_000):
-        print_row(label, result)
-    print_memory("at rest, with those sessions", report)
-    print_memory("after two minutes of the standard load", second_minute)
+        print_row(label, template.format(**run_load(arguments)))
+    startup()
+    for row in bench_archive.rows(HANSARD, 1_000_000):
+        print_row(*row)
+    if os.environ.get("USERS"):
+        for row in bench_users.rows(HANSARD):
+            print_row(*row)
 
 
 # Ctrl-C also reaches the running load, which stops its cluster cleanly and fails. That failure exits this script.

@@ -73,7 +73,12 @@ for purpose in "$@"; do
     sdk)
         want_npm_and_venv
         ;;
-    bench | packages)
+    bench)
+        want python3 python3
+        want curl curl
+        want openssl openssl
+        ;;
+    packages)
         want python3 python3
         ;;
     *)

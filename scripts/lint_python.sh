@@ -5,7 +5,7 @@
 set -euo pipefail
 cd "$(dirname "$0")/.."
 
-legacy=(deploy/sbom.py deploy/helm/render.py deploy/k8s/check.py deploy/k8s/schemas.py scripts/bench.py scripts/bench_evidence.py scripts/image.py)
+legacy=(deploy/sbom.py deploy/helm/render.py deploy/k8s/check.py deploy/k8s/schemas.py scripts/bench.py scripts/image.py)
 tools=$(scripts/tools.sh python-lint)/bin
 mapfile -t files < <(git ls-files '*.py' ':!sdk/python' ':!examples')
 "$tools/ruff" check --quiet "${files[@]}"
