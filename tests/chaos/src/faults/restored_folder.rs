@@ -6,7 +6,7 @@ use std::collections::BTreeMap;
 use std::fs;
 use std::time::Duration;
 
-use anyhow::{Result, bail, ensure};
+use anyhow::{Context, Result, bail, ensure};
 use rand::Rng;
 use rustix::process::Signal;
 
@@ -32,6 +32,8 @@ pub(super) const KIND: Kind = Kind {
 
 /// The variable that makes the node with the given id rejoin as a new node, and keep its old data.
 const REJOIN: &str = "HANSARD_REJOIN";
+/// How long to wait for other faults to release the node.
+const CLAIM_TIMEOUT: Duration = Duration::from_secs(600);
 
 struct RestoredFolder {
     /// Whether the copy is a point-in-time snapshot of the running node. Otherwise the node is stopped for the copy.
@@ -84,6 +86,9 @@ impl Fault for RestoredFolder {
         let fresh = take_over(rig, slot, &[id])?;
         await_gone(rig, &[id])?;
         await_replicas(rig, fresh)?;
+        // The node was released for the repair. Claim it again, so that no fault breaks its disk during the check.
+        let _claim =
+            rig.claims.take_node(slot.number, CLAIM_TIMEOUT).context("another fault does not release the node")?;
         let kept = slot.data().join(format!("kept-{id}"));
         ensure!(read_shards(&kept)? == *shards, "{} does not hold the rejected node's data", kept.display());
         Ok(fs::remove_dir_all(kept)?)
