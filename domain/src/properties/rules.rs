@@ -50,8 +50,9 @@ fn may_see(entries: &[Entry], consent_from: u64, person: PersonId) -> Vec<u64> {
                 seen = (1..entry.seq).collect();
             }
         }
-        // An edit or pin must not reveal a message that the user cannot see.
-        let refers_to_message = matches!(entry.kind, Kind::Edit | Kind::Pinned | Kind::Unpinned);
+        // An edit, pin or reaction must not reveal a message that the user cannot see.
+        let refers_to_message =
+            matches!(entry.kind, Kind::Edit | Kind::Pinned | Kind::Unpinned | Kind::Reaction | Kind::ReactionEnded);
         let of_unseen = refers_to_message && entry.target.is_none_or(|target| !seen.contains(&target));
         if inside && !of_unseen {
             seen.push(entry.seq);
