@@ -91,12 +91,13 @@ echo "packages: $image matches deploy/Dockerfile, and runs a cluster"
 
 if [ -n "${INSTALL:-}" ]; then
     # `cargo install` ignores the checkout's cargo configuration, so pass the same flags to reuse the compiled
-    # dependencies. Copy the target directory, or cargo would mistake the other checkout's crates for those of this
-    # checkout.
+    # dependencies. Cargo cannot tell the crates of the two checkouts apart, so use a copy of the target directory
+    # without their fingerprints. Otherwise it would install the existing binary and compile nothing.
     export ROCKSDB=bundled RUSTFLAGS="--cfg tokio_unstable"
     . scripts/env.sh
     mkdir "$scratch/target" "$scratch/trial"
     [ ! -d "$(dirname "$program")/.fingerprint" ] || cp -a "$(dirname "$program")" "$scratch/target/"
+    rm -rf "$scratch"/target/*/.fingerprint/hansard-*
     CARGO_TARGET_DIR=$scratch/target cargo install --git "file://$PWD" --locked --profile dist --root "$scratch/installed" hansard-cli
     (cd "$scratch/trial" && sh "$scratch/try.sh" "$scratch/installed/bin/hansard")
     echo "packages: cargo install from git builds a binary that runs a cluster"
