@@ -20,6 +20,14 @@ fn accepts_both_field_spellings_and_quoted_numbers() {
 }
 
 #[test]
+fn large_integers_with_a_zero_fraction_keep_their_value() {
+    for seq in [(1u64 << 51) - 1, (1 << 53) - 1] {
+        let follow = |fraction| read(&format!(r#"{{"follow":{{"room":"r","afterSeq":{seq}{fraction}}}}}"#)).unwrap();
+        assert_eq!(follow(".0"), follow(""));
+    }
+}
+
+#[test]
 fn accepts_call_body_with_type_field_last() {
     let text = r#"{"call":{"id":"1","method":"m","body":{"room":"r","@type":"type.googleapis.com/hansard.v1.GetRoomRequest"}}}"#;
     let Some(Frame::Call(call)) = read(text).unwrap().frame else { panic!("a call") };
