@@ -5,12 +5,13 @@
 //! the space freed by deleting the ballast file. Below the last threshold the node exits before a write of RocksDB's
 //! manifest can hit a full disk. Retrying that write can lose the manifest, and with it the node's data.
 
+use std::io;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex};
 
 use hansard_failpoint::{self as failpoint, Point};
 
-use crate::disk::Disk;
+use crate::disk::{Disk, is_disk_failure};
 use crate::error::OpenError;
 use crate::locked;
 use crate::options::FatalHook;
@@ -70,16 +71,18 @@ impl SpaceMonitor {
 
     /// Checks that there is enough space to start. The writes during a start happen before the monitoring thread runs.
     pub(crate) fn check(&self) -> Result<(), OpenError> {
-        self.probe();
+        self.probe().map_err(OpenError::io("creating the ballast file"))?;
         match self.pressure().free_bytes {
             free if free < self.exit_below => Err(OpenError::Full { free, needed: self.exit_below }),
             _ => Ok(()),
         }
     }
 
-    /// Probes the disk, and calls the fatal hook if the free space is below the exit threshold.
+    /// Probes the disk, and calls the fatal hook if the disk fails or its free space is below the exit threshold.
     pub(crate) fn watch(&self, fatal: &FatalHook) {
-        self.probe();
+        if let Err(error) = self.probe() {
+            return fatal(&format!("the ballast file could not be written: {error}"));
+        }
         let free = self.pressure().free_bytes;
         if free < self.exit_below && !self.exiting.swap(true, Ordering::Relaxed) {
             let needed = self.exit_below;
@@ -93,15 +96,15 @@ impl SpaceMonitor {
     }
 
     /// Measures the free space, and deletes or recreates the ballast file according to the thresholds.
-    pub(crate) fn probe(&self) {
-        let Some(mut free) = self.free() else { return };
+    fn probe(&self) -> io::Result<()> {
+        let Some(mut free) = self.free() else { return Ok(()) };
         let had_ballast = self.pressure().ballast;
         let has_space = free > self.stop_below.saturating_add(2 * self.ballast_bytes);
         if had_ballast && free < self.free_ballast_below {
             self.free_ballast();
             free = self.free().unwrap_or(free);
         } else if !had_ballast && self.ballast_bytes > 0 && has_space {
-            self.make_ballast();
+            self.make_ballast()?;
         }
         let mut latest = locked(&self.latest);
         let accepting = free >= self.stop_below && (latest.ballast || self.ballast_bytes == 0);
@@ -110,18 +113,24 @@ impl SpaceMonitor {
         }
         (latest.free_bytes, latest.accepting) = (free, accepting);
         Stats::set(&self.stats.free_bytes, free);
+        Ok(())
     }
 
-    fn make_ballast(&self) {
+    /// Returns an error only if the disk has failed. After any other error, the next probe tries again.
+    fn make_ballast(&self) -> io::Result<()> {
         let made =
             failpoint::io(Point::BallastMake).and_then(|()| self.disk.create(BALLAST, self.ballast_bytes, &|_| ()));
         match made {
             Ok(_) => locked(&self.latest).ballast = true,
             Err(error) => {
                 let _ = self.disk.remove(BALLAST);
+                if is_disk_failure(&error) {
+                    return Err(error);
+                }
                 tracing::warn!(%error, "failed to create the ballast file");
             }
         }
+        Ok(())
     }
 
     /// Deletes the ballast file, so that votes, tail marks and the next segment still fit. Returns whether that freed

@@ -5,12 +5,9 @@
 pub enum Kind {
     /// Between two steps. The process can crash here.
     Moment,
-    /// Before an essential step. The process can crash here, or the step can fail, after which the process must exit or
+    /// Before a disk operation. The process can crash here, or the step can fail, after which the process must exit or
     /// refuse to start.
     Step,
-    /// Before a step that prepares spare disk space. The process can crash here, or the step can fail, after which the
-    /// process must continue without that space.
-    Reserve,
     /// Before a result is reported. The process can crash here, or the report can be delayed.
     Ack,
 }
@@ -82,8 +79,6 @@ points! {
         StateWrite = "state-write";
         /// The state store is about to be flushed.
         StateFlush = "state-flush";
-    }
-    Reserve {
         /// A zero-filled segment is about to be preallocated.
         SegmentCreate = "segment-create";
         /// The next segment's header is written, but not synced.

@@ -12,12 +12,18 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use bytes::Bytes;
+use rustix::io::Errno;
 
 pub(crate) use private::create_private_dir;
 pub use real::RealDisk;
 pub use real::disk_bytes;
 pub(crate) use real::free_bytes;
 pub use sim::{SimDisk, SimDiskFaults};
+
+/// Returns whether the disk itself has failed. Unlike a lack of space or file descriptors, this is never retried.
+pub(crate) fn is_disk_failure(error: &io::Error) -> bool {
+    matches!(Errno::from_io_error(error), Some(Errno::IO | Errno::ROFS))
+}
 
 /// An open file. Writes never grow it.
 pub trait DiskFile: Send + Sync {

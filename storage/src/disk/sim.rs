@@ -53,7 +53,7 @@ pub struct SimDisk {
 }
 
 fn eio() -> io::Error {
-    io::Error::other("injected input/output error")
+    rustix::io::Errno::IO.into()
 }
 
 impl Inner {

@@ -153,7 +153,7 @@ impl NodeLog {
             return Ok(log);
         }
         let preparer = Arc::clone(&shared);
-        let prepare = move || preparer.segments.work();
+        let prepare = move || preparer.segments.work(|error| preparer.fail(error, Vec::new()));
         let write = move || write_loop(&shared, writer, idle);
         locked(&log.threads).push(std::thread::Builder::new().name("log-segments".into()).spawn(prepare)?);
         locked(&log.threads).push(std::thread::Builder::new().name("log-writer".into()).spawn(write)?);

@@ -11,7 +11,7 @@ use std::time::Duration;
 use hansard_failpoint::{self as failpoint, Point};
 
 use super::format::{BLOCK, SegmentHeader};
-use crate::disk::{Disk, DiskFile};
+use crate::disk::{Disk, DiskFile, is_disk_failure};
 
 /// The log's subdirectory.
 pub(crate) const DIR: &str = "log";
@@ -172,7 +172,14 @@ impl Segments {
     }
 
     /// Runs the background thread, which prepares and recycles segments until [`stop`](Self::stop) is called.
-    pub(crate) fn work(&self) {
+    /// Calls `fail` if the disk fails.
+    pub(crate) fn work(&self, fail: impl Fn(&io::Error)) {
+        let report = |error: io::Error, consequence: &str| {
+            tracing::warn!(%error, "{consequence}");
+            if is_disk_failure(&error) {
+                fail(&error);
+            }
+        };
         loop {
             let mut state = self.state();
             while !state.stopped && state.wanted.is_none() && state.retired.is_empty() {
@@ -184,21 +191,16 @@ impl Segments {
             state.busy = true;
             drop(state);
             if let Err(error) = self.recycle() {
-                tracing::warn!(%error, "old log segments could not be recycled; a restart removes them");
+                report(error, "old log segments could not be recycled; a restart removes them");
             }
             let wanted = self.state().wanted.take();
-            let made = wanted.map(|header| self.make(header));
-            let mut state = self.state();
-            match made {
-                Some(Ok(ready)) => state.ready = Some(ready),
-                // The writer retries when it needs the segment.
-                Some(Err(error)) => {
-                    tracing::warn!(%error, "failed to prepare the next log segment")
-                }
+            match wanted.map(|header| self.make(header)) {
+                Some(Ok(ready)) => self.state().ready = Some(ready),
+                // Unless the disk has failed, the writer retries when it needs the segment.
+                Some(Err(error)) => report(error, "failed to prepare the next log segment"),
                 None => {}
             }
-            state.busy = false;
-            drop(state);
+            self.state().busy = false;
             self.changed.notify_all();
         }
     }

@@ -78,7 +78,7 @@ pub(crate) fn scene(point: Point) -> Scene {
 fn actions(point: Point) -> &'static [&'static str] {
     match point.kind() {
         Kind::Moment => &["crash"],
-        Kind::Step | Kind::Reserve => &["crash", "error"],
+        Kind::Step => &["crash", "error"],
         Kind::Ack => &["crash", "delay"],
     }
 }

@@ -126,16 +126,7 @@ impl Run {
     /// Checks the expected consequences of a fired trigger, and restarts the server.
     fn aftermath(&mut self, server: usize, trigger: &Trigger) -> Result<()> {
         match (trigger.action, trigger.point.kind()) {
-            ("crash", _) => self.await_abort(server)?,
-            ("error", Kind::Step) => self.await_abort(server)?,
-            ("error", Kind::Reserve) => {
-                self.await_progress()?;
-                // The server continues without the reserve, or exits if it has no alternative.
-                if self.cluster.servers[server].status()?.is_none() {
-                    return Ok(());
-                }
-                self.await_abort(server)?;
-            }
+            ("crash", _) | ("error", Kind::Step) => self.await_abort(server)?,
             ("delay", Kind::Ack) => return self.await_progress(),
             _ => bail!("{trigger} makes no sense"),
         }
