@@ -72,7 +72,7 @@ pub(crate) struct RunArgs {
     #[arg(long, value_name = "SCANNER")]
     scanner: Option<hansard_antivirus::Address>,
     /// Add a line to the routers' settings, such as 'call_url = "https://meet.example.com/{meeting}"'; may be repeated.
-    #[arg(long, value_name = "TOML")]
+    #[arg(long, value_name = "TOML", value_parser = router_setting)]
     router_setting: Vec<String>,
     /// Add a line to the nodes' settings, such as 'block_cache_bytes = 8388608'; may be repeated.
     #[arg(long, value_name = "TOML")]
@@ -104,6 +104,14 @@ pub(crate) struct DataDirArgs {
     /// The data directory. Delete it to discard all data and start with an empty cluster.
     #[arg(long, default_value = "./data", value_name = "DIR")]
     pub(super) data: PathBuf,
+}
+
+/// Refuses client TLS, with which the cluster would never become ready. The routers validate all other settings.
+fn router_setting(text: &str) -> Result<String> {
+    if text.parse::<toml::Table>().is_ok_and(|settings| settings.contains_key("client_tls_cert")) {
+        bail!("`hansard dev` connects to its routers without TLS; to try client TLS, run `hansard router` separately");
+    }
+    Ok(text.to_owned())
 }
 
 /// Runs the cluster until a stop signal arrives, or until it fails to start.
@@ -374,6 +382,13 @@ fn is_ours(pid: u32, config: &Path) -> bool {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn client_tls_is_refused_as_router_setting() {
+        let error = router_setting("client_tls_cert = 'router.pem'").unwrap_err().to_string();
+        assert!(error.contains("`hansard router`"), "{error}");
+        assert_eq!(router_setting("company = 'client_tls_cert'").unwrap(), "company = 'client_tls_cert'");
+    }
 
     #[test]
     fn second_lock_on_data_directory_is_refused() {
