@@ -5,7 +5,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Page } from 'playwright-core';
 import type { Cluster } from './cluster.ts';
-import { type People, waitForMessage } from './people.ts';
+import { delayFrames, type People, waitForMessage } from './people.ts';
 
 const focusedText = (page: Page): Promise<string> => page.evaluate(() => document.activeElement?.textContent ?? '');
 
@@ -27,7 +27,7 @@ export function search(world: () => { cluster: Cluster; people: People }): void 
     };
     while (!(await isFound()));
 
-    const alice = await people.openAs('alice', { path: '/browse' });
+    const alice = await people.openAs('alice', { path: '/browse', prepare: delayFrames });
     await alice.getByRole('button', { name: /^Search or jump/ }).waitFor();
     await alice.keyboard.press('Control+k');
     await alice.keyboard.type('heron*');

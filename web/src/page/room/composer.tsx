@@ -55,7 +55,9 @@ export function Composer({ open }: { open: OpenRoom }): VNode {
   // A layout effect, because the next key press may come before the next paint.
   useLayoutEffect(fill, [draftKey, edits, read, changes, isAutoSending, mayWrite]);
   useEffect(() => {
-    if (edits || matchMedia('(hover: hover)').matches) field.current?.focus();
+    // A linked message takes the focus when it is shown, which can happen before this effect runs.
+    const isAtTarget = document.activeElement?.matches(`[data-seq="${open.targetSeq}"]`);
+    if (edits || (!isAtTarget && matchMedia('(hover: hover)').matches)) field.current?.focus();
   }, [draftKey, edits, isAutoSending]);
 
   const saveText = (): void => {
