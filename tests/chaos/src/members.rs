@@ -46,12 +46,12 @@ pub(crate) fn admit(rig: &Rig, slot: &Slot, old: &[u64]) -> Result<u64> {
     Ok(fresh)
 }
 
-/// Waits until the nodes are decommissioned.
+/// Waits until the nodes are decommissioned. The status then omits a stopped node that never registered its key.
 pub(crate) fn await_gone(rig: &Rig, ids: &[u64]) -> Result<()> {
     let gone = i32::from(NodeState::Decommissioned);
     let done = rig.wait(MOVE_TIMEOUT, || {
         let Ok(status) = rig.operator.status() else { return false };
-        ids.iter().all(|id| status.nodes.iter().any(|node| node.id == *id && node.state == gone))
+        !status.nodes.is_empty() && status.nodes.iter().all(|node| !ids.contains(&node.id) || node.state == gone)
     });
     ensure!(done || rig.is_aborted(), "nodes {ids:?} were not decommissioned within {MOVE_TIMEOUT:?}");
     Ok(())
