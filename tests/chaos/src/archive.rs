@@ -1,4 +1,4 @@
-//! Archives the histories of a few earlier runs, so that a new check can be tried on them.
+//! Archives the histories and logs of a few earlier runs, for diagnosing failures and for trying new checks.
 
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -20,10 +20,14 @@ struct ArchivedRun {
     bytes: u64,
 }
 
-/// Moves the previous run's histories, if any, into `earlier`, and prunes the archive.
-pub(crate) fn archive_previous(histories: &Path, earlier: &Path) -> Result<()> {
+/// Moves the previous run's histories and logs, if any, into `earlier`, and prunes the archive.
+pub(crate) fn archive_previous(histories: &Path, logs: &Path, earlier: &Path) -> Result<()> {
     if !histories.exists() {
         return Ok(());
+    }
+    for log in fs::read_dir(logs).into_iter().flatten() {
+        let log = log?;
+        fs::rename(log.path(), histories.join(log.file_name())).context("archiving the last run's logs")?;
     }
     fs::create_dir_all(earlier).with_context(|| format!("making {}", earlier.display()))?;
     let now = SystemTime::now().duration_since(UNIX_EPOCH)?.as_secs();
@@ -95,15 +99,18 @@ mod tests {
     }
 
     #[test]
-    fn archiving_moves_the_histories_directory() {
+    fn archiving_moves_the_histories_and_logs() {
         let root = tempfile::tempdir().unwrap();
-        let (histories, earlier) = (root.path().join("histories"), root.path().join("earlier"));
-        archive_previous(&histories, &earlier).unwrap();
+        let [histories, logs, earlier] = ["histories", "logs", "earlier"].map(|name| root.path().join(name));
+        archive_previous(&histories, &logs, &earlier).unwrap();
         fs::create_dir(&histories).unwrap();
         fs::write(histories.join("client-c0.history"), "said").unwrap();
-        archive_previous(&histories, &earlier).unwrap();
+        fs::create_dir(&logs).unwrap();
+        fs::write(logs.join("node0.log"), "logged").unwrap();
+        archive_previous(&histories, &logs, &earlier).unwrap();
         assert!(!histories.exists());
         let run = fs::read_dir(&earlier).unwrap().next().unwrap().unwrap().path();
         assert_eq!(fs::read_to_string(run.join("client-c0.history")).unwrap(), "said");
+        assert_eq!(fs::read_to_string(run.join("node0.log")).unwrap(), "logged");
     }
 }

@@ -49,7 +49,7 @@ impl Paths {
         let [config, logs, histories, files, backups] =
             ["config", "logs", "histories", "files", "backups"].map(|name| root.join(name));
         let paths = Self { root, config, logs, histories, files, backups };
-        archive::archive_previous(&paths.histories, &paths.root.join("earlier"))?;
+        archive::archive_previous(&paths.histories, &paths.logs, &paths.root.join("earlier"))?;
         for directory in [&paths.config, &paths.logs, &paths.histories, &paths.files, &paths.backups] {
             if directory.exists() {
                 std::fs::remove_dir_all(directory)?;
