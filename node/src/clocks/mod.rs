@@ -14,7 +14,7 @@ pub use trusted_time::UntrustedTime;
 
 use std::{
     collections::{BTreeMap, BTreeSet},
-    sync::Arc,
+    sync::{Arc, OnceLock},
     time::Duration,
 };
 
@@ -37,15 +37,15 @@ const EXTREME_SKEW: Duration = Duration::from_secs(120);
 /// How long a reading of another node's clock stays valid. Nodes greet each other far more often.
 const READING_TTL: Duration = Duration::from_secs(10);
 
-/// For this long after startup, a node issues no timestamp that a peer contradicts, unless a majority confirms the
-/// time. Missing nodes may return meanwhile, as after a power failure, and a wrong clock is usually wrong from the
-/// start.
+/// For this long after its first reading, a node issues no timestamp that a peer contradicts, unless a majority
+/// confirms the time. Missing nodes may return meanwhile, as after a power failure, and a wrong clock is usually wrong
+/// from the start.
 const STARTUP_CAUTION_PERIOD: Duration = Duration::from_secs(10);
 
 pub struct Clocks {
     clock: Arc<dyn Clock>,
-    /// This machine's uptime when the process started, in microseconds.
-    started_us: i64,
+    /// This machine's uptime when another node first reported its time, in microseconds.
+    first_reading_us: OnceLock<i64>,
     others: Mutex<BTreeMap<NodeId, ClockReading>>,
     /// The time on which most reachable clocks last agreed, minus this machine's uptime, in microseconds. It stays
     /// valid while one of those clocks still reports it, because the others may have become unreachable.
@@ -81,8 +81,13 @@ impl Default for Clocks {
 
 impl Clocks {
     pub fn new(clock: Arc<dyn Clock>) -> Self {
-        let started_us = clock.uptime_us();
-        Self { clock, started_us, others: Mutex::default(), last_agreed: Mutex::default(), trusted: Mutex::default() }
+        Self {
+            clock,
+            first_reading_us: OnceLock::new(),
+            others: Mutex::default(),
+            last_agreed: Mutex::default(),
+            trusted: Mutex::default(),
+        }
     }
 
     pub fn clock(&self) -> &Arc<dyn Clock> {
@@ -99,7 +104,8 @@ impl Clocks {
         if bug::is(Bug::WrongClockStamps) {
             return Ok(now_us);
         }
-        let is_starting = uptime_us.saturating_sub(self.started_us) < STARTUP_CAUTION_PERIOD.as_micros() as i64;
+        let first_us = self.first_reading_us.get().copied().unwrap_or(uptime_us);
+        let is_starting = uptime_us.saturating_sub(first_us) < STARTUP_CAUTION_PERIOD.as_micros() as i64;
         let wrong = self.check_skew(&others, now_us.saturating_sub(uptime_us));
         wrong.or_else(|| contradicted(&others).filter(|_| is_starting)).map_or(Ok(now_us), Err)
     }
@@ -121,6 +127,15 @@ impl Clocks {
             None => {}
         }
         wrong
+    }
+
+    /// Whether a wrong clock would go unnoticed: there is no current reading, and the local clock does not show a time
+    /// that was agreed earlier. This is the case after a start, and if the clock is set while the node is isolated.
+    pub(crate) fn is_unchecked(&self) -> bool {
+        let (now_us, uptime_us) = (self.clock.now_us(), self.clock.uptime_us());
+        let last_agreed = *self.last_agreed.lock();
+        !last_agreed.is_some_and(|agreed_us| agree(agreed_us, now_us.saturating_sub(uptime_us)))
+            && self.ahead(now_us, uptime_us).is_empty()
     }
 
     pub fn wrong(&self) -> Option<WrongClock> {
@@ -195,7 +210,11 @@ impl Clocks {
         // Drop expired readings, since their nodes may never return.
         others.retain(|_, reading| reading.is_fresh(at_us));
         if now_us != 0 {
+            self.first_reading_us.get_or_init(|| at_us);
             others.insert(node, ClockReading { epoch_us: now_us.saturating_sub(at_us), at_us });
+        } else if others.is_empty() {
+            // Release 0.1 reports no time. Among such nodes, the local clock is the only one.
+            *self.last_agreed.lock() = Some(self.clock.now_us().saturating_sub(self.clock.uptime_us()));
         }
     }
 
@@ -334,6 +353,7 @@ mod tests {
     #[test]
     fn clock_jumping_from_agreed_time_is_wrong_without_majority() {
         let (clock, clocks) = clocks();
+        clocks.observe_request(2, clock.now_us());
         clock.advance(STARTUP_CAUTION_PERIOD.as_micros() as i64);
         clocks.observe_response(2, clock.now_us(), clock.uptime_us());
         clocks.observe_response(3, clock.now_us() + 31 * 3_600 * SECOND, clock.uptime_us());
@@ -344,6 +364,28 @@ mod tests {
         assert_eq!(clocks.wrong(), None, "both clocks have jumped");
         clocks.observe_response(2, clock.now_us() + 3_600 * SECOND, clock.uptime_us());
         assert_eq!(clocks.wrong(), None, "only the other clock has jumped");
+    }
+
+    #[test]
+    fn clock_is_unchecked_after_a_start_and_after_a_jump_in_isolation() {
+        let (clock, clocks) = clocks();
+        assert!(clocks.is_unchecked());
+        clocks.observe_request(2, clock.now_us());
+        assert!(!clocks.is_unchecked() && clocks.wrong().is_none());
+        clock.advance(READING_TTL.as_micros() as i64);
+        assert!(!clocks.is_unchecked(), "it still shows the agreed time");
+        clock.set(NOW + 3_600 * SECOND);
+        assert!(clocks.is_unchecked());
+        clocks.observe_request(2, 0);
+        assert!(!clocks.is_unchecked(), "a peer that reports no time must not block this node");
+    }
+
+    #[test]
+    fn slow_start_does_not_use_up_the_caution_period() {
+        let (clock, clocks) = clocks();
+        clock.advance(STARTUP_CAUTION_PERIOD.as_micros() as i64);
+        clocks.observe_request(2, NOW - 3_600 * SECOND);
+        assert!(clocks.wrong().is_some());
     }
 
     #[test]

@@ -49,7 +49,7 @@ pub(crate) async fn greet(node: &ClusterMember, address: &str) -> Result<Greetin
             key_check::check(node, &greeted.to_string(), &response.cluster_key);
             node.registry.record_levels(greeted.id, LevelSupport::read(response.release, response.levels));
             node.registry.record_round_trip(greeted.id, took);
-            if node.holds_shards(greeted.id) {
+            if node.counts_clock_of(greeted.id) {
                 node.clocks.observe_response(greeted.id, response.now_us, sent_us);
             }
         }

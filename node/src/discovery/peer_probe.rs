@@ -21,18 +21,20 @@ pub(crate) const PERIOD: Duration = Duration::from_millis(750);
 pub(crate) async fn run(node: &ClusterMember) {
     let mut wrong = None;
     loop {
-        if let Some(view) = node.view().filter(|view| view.cluster.is_some()) {
-            let greetings = addresses(node, &view)
-                .into_iter()
-                .map(|address| async move { tokio::time::timeout(PERIOD, greet(node, &address)).await });
-            join_all(greetings).await;
-            log_clock_change(node, &mut wrong);
-            if let Some(row) = view.nodes.get(&node.local.id) {
-                let listed = &row.info;
-                let moved = listed.address != node.local.address || listed.site != node.local.site;
-                if moved && let Err(error) = register(node).await {
-                    tracing::warn!(%error, "failed to register this node's new address in meta; retrying");
-                }
+        let view = node.view().filter(|view| view.cluster.is_some());
+        let mut targets = view.as_ref().map(|view| addresses(node, view)).unwrap_or_default();
+        if view.is_none() || node.clocks.is_unchecked() {
+            // After a crash, `meta` is outdated until it has a leader, but other shards may already need timestamps.
+            let voters = node.known_voters().filter(|voter| voter.id != node.local.id);
+            targets.extend(voters.map(|voter| node.lookup(voter.id).unwrap_or(voter).address));
+        }
+        join_all(targets.iter().map(|address| tokio::time::timeout(PERIOD, greet(node, address)))).await;
+        log_clock_change(node, &mut wrong);
+        if let Some(row) = view.as_ref().and_then(|view| view.nodes.get(&node.local.id)) {
+            let listed = &row.info;
+            let moved = listed.address != node.local.address || listed.site != node.local.site;
+            if moved && let Err(error) = register(node).await {
+                tracing::warn!(%error, "failed to register this node's new address in meta; retrying");
             }
         }
         node.host.tick(PERIOD).await;

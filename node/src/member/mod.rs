@@ -138,8 +138,17 @@ impl ClusterMember {
         !cluster.is_empty() && self.binding.cluster().is_some_and(|ours| ours.as_bytes() != cluster)
     }
 
-    /// Whether a node is active or being decommissioned. Only the clocks of such nodes count, because many new nodes
-    /// may start at once from one image.
+    /// Returns the voters of this node's replicas, with repetitions. After a crash, they are known before `meta` is.
+    pub(crate) fn known_voters(&self) -> impl Iterator<Item = NodeInfo> {
+        self.replicas().flat_map(|replica| replica.status().voters)
+    }
+
+    /// Whether a node's clock counts. Those of new nodes do not, because many may start at once from one image.
+    pub(crate) fn counts_clock_of(&self, id: u64) -> bool {
+        self.holds_shards(id) || self.known_voters().any(|voter| voter.id == id)
+    }
+
+    /// Whether a node is active or being decommissioned.
     pub(crate) fn holds_shards(&self, id: u64) -> bool {
         let holds = |row: &NodeRow| matches!(row.state, NodeState::Active | NodeState::Decommissioning);
         self.view().is_some_and(|view| view.nodes.get(&id).is_some_and(holds))

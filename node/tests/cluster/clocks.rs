@@ -73,6 +73,21 @@ async fn node_with_wrong_clock_leads_no_shards_until_corrected() {
     cluster.shutdown().await;
 }
 
+// Promise time-goes-forward.
+#[tokio::test(flavor = "multi_thread", worker_threads = 4)]
+async fn clocks_are_compared_after_a_crash_while_meta_has_no_leader() {
+    let mut cluster = Cluster::start(5).await;
+    for at in 0..5 {
+        cluster.kill(at).await;
+    }
+    let wrong = Seams { clock: Arc::new(FastClock(HOUR_US.into())), ..seams() };
+    cluster.nodes[0] = Some(run(cluster.configs[0].clone(), wrong).await.unwrap());
+    cluster.restart(1).await;
+    // The median of two clocks is halfway between them.
+    wait_for_metric(&cluster, 0, "hansard_node_clock_ahead_seconds", |ahead| (ahead - 1_800.0).abs() < 5.0).await;
+    cluster.shutdown().await;
+}
+
 #[tokio::test(flavor = "multi_thread", worker_threads = 4)]
 async fn shard_whose_voters_all_have_wrong_clocks_gets_another_voter() {
     // Three wrong clocks are a minority of seven.

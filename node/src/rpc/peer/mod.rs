@@ -65,7 +65,7 @@ impl PeerService for Peer {
         let greeting_request = request.into_inner();
         if let Some(caller) = greeting_request.node.filter(|_| !node.member.is_foreign(&greeting_request.cluster)) {
             let id = caller.id;
-            if node.member.record_identity(caller.into()) && node.member.holds_shards(id) {
+            if node.member.record_identity(caller.into()) && node.member.counts_clock_of(id) {
                 node.member.clocks.observe_request(id, greeting_request.now_us);
             }
         }

@@ -10,6 +10,7 @@ use std::time::Duration;
 use hansard_domain::Outcome;
 use hansard_domain::bug::{self, Bug};
 use hansard_domain::limits::MAX_BATCH_BYTES;
+use openraft::async_runtime::watch::WatchReceiver;
 use openraft::errors::{ClientWriteError, ForwardToLeader};
 use openraft::impls::OneshotResponder;
 use openraft::raft::ClientWriteResult;
@@ -31,6 +32,7 @@ use crate::shard::replica::leadership::Leadership;
 
 /// The maximum number of entries in flight. Three hide the round trip and the sync; more would make entries small.
 const MAX_IN_FLIGHT: usize = 3;
+const CLOCK_POLL_INTERVAL: Duration = Duration::from_millis(20);
 /// The error for a command that was not proposed because of load. Capacity may free up a few entries later.
 pub(in crate::shard) const OVERLOADED: ProposeError =
     ProposeError::Overloaded { retry_after: Duration::from_millis(100) };
@@ -180,13 +182,28 @@ impl Proposer {
         }
     }
 
+    /// Returns an entry's timestamp. A node can win an election before it has compared its clock with any other, so
+    /// this waits for a comparison unless the node is the only voter.
+    async fn stamp(&self) -> Result<i64, ProposeError> {
+        let voters = || self.group.server_metrics().borrow_watched().membership_config.voter_ids().count();
+        let mut waited = Duration::ZERO;
+        while self.seams.clocks.is_unchecked() && voters() > 1 {
+            if waited >= self.timeout {
+                return Err(OVERLOADED);
+            }
+            tokio::time::sleep(CLOCK_POLL_INTERVAL).await;
+            waited += CLOCK_POLL_INTERVAL;
+        }
+        self.seams.clocks.stamp().map_err(ProposeError::WrongClock)
+    }
+
     #[expect(clippy::disallowed_methods, reason = "ends with one entry")]
     async fn propose<T: Item>(&self, batch: Gathered<T>, guards: EntryGuards, in_flight_guard: InFlightGuard) {
         let Gathered { items, responders, spans } = batch;
         // This is the last check of the clock before the entry's timestamp becomes permanent.
-        let stamp_us = match self.seams.clocks.stamp() {
+        let stamp_us = match self.stamp().await {
             Ok(stamp_us) => stamp_us,
-            Err(wrong) => return fail_all::<T>(responders, &ProposeError::WrongClock(wrong)),
+            Err(error) => return fail_all::<T>(responders, &error),
         };
         // The lease is checked after stamping, so that no entry is dated later than the lease's expiry.
         match self.guard.as_ref().map_or(Ok(()), |guard| guard.may_propose()) {

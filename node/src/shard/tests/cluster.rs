@@ -89,10 +89,14 @@ impl Cluster {
         let mut nodes = Vec::new();
         for id in 1..=count {
             let info = NodeInfo { id, name: format!("n{id}"), site: format!("s{id}"), address: format!("n{id}:1") };
+            // These nodes do not probe each other, and a leader needs one comparison of its clock.
+            let clocks = Arc::new(Clocks::default());
+            clocks.observe_request(id % count + 1, clocks.clock().now_us());
+            assert_eq!(clocks.wrong(), None);
             nodes.push(TestNode {
                 info,
                 backing: TestStore::of_node(id, kind),
-                clocks: Arc::default(),
+                clocks,
                 peers: None,
                 host: None,
                 server: None,

@@ -89,6 +89,23 @@ async fn leader_with_wrong_clock_proposes_nothing_until_corrected() {
     assert_eq!(seq(shard.submit(message(3, "from now")).await.expect("an outcome")), 2);
 }
 
+// Promise time-goes-forward.
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn leader_proposes_nothing_until_it_has_compared_its_clock() {
+    let mut cluster = Cluster::with_room(Kind::Simulated, tuning()).await;
+    for index in 0..3 {
+        cluster.kill(index).await;
+        cluster.nodes[index].clocks = Default::default();
+    }
+    for index in 0..3 {
+        cluster.revive(index).await;
+    }
+    let shard = cluster.nodes[cluster.leader().await].shard();
+    shard.submit(message(3, "hello")).await.expect_err("no other node has reported its time");
+    (0..3).for_each(|index| report_peer_time(&cluster, index, Duration::ZERO));
+    assert_eq!(seq(cluster.submit(&message(3, "hello")).await), 2);
+}
+
 // Promise all-is-recorded.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn only_the_first_ten_refusals_are_recorded_individually() {
