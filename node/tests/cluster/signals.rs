@@ -63,6 +63,8 @@ async fn signals_per_read_mark_do_not_grow_with_routers() {
             // Skip the late copy of the reader's join.
             while received.recv().await.unwrap() != mark {}
         }
+        // A node acks an entry before it publishes the entry's changes. The next ack shows that it has done both.
+        router.send_message(writer, room, "after the last mark").await;
         let watch = wire::WatchChanges { shard: bytes(router.shard_of(room).await), term: 0, index: 0 };
         for link in &links {
             send_and_wait(link, LinkRequest { watches: vec![watch.clone()], ..LinkRequest::default() }).await;

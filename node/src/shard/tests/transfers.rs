@@ -1,5 +1,6 @@
 //! Slow transfers of snapshots and logs, with interruptions and concurrent messages.
 
+use std::cell::Cell;
 use std::collections::BTreeSet;
 use std::time::Duration;
 
@@ -84,19 +85,25 @@ async fn assert_transferred_once(cluster: &Cluster, received: u64, messages: u64
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn interrupted_snapshot_resumes_during_concurrent_writes() {
     let (cluster, mut joining, started) = start_adding_node(slow()).await;
+    let (address, written) = (&cluster.nodes[3].info.address, Cell::new(0));
     let interrupt = async {
         for (chunks, minimum) in [(4, 0), (6, 4)] {
             wait_for_chunks(&cluster, chunks, minimum).await;
-            cluster.net.break_connections(&cluster.nodes[3].info.address);
+            // The interruption lasts for a number of messages, so that their total does not depend on the machine.
+            cluster.net.partition(address);
+            cluster.net.break_connections(address);
+            let target = written.get() + 50;
+            cluster.until("messages are written during the interruption", || written.get() >= target).await;
+            cluster.net.heal(address);
         }
         (&mut joining).await.expect("the fourth node becomes a member");
     };
     let mut interrupt = std::pin::pin!(interrupt);
-    let mut meanwhile = 0;
     while futures_util::poll!(&mut interrupt).is_pending() {
-        meanwhile += 1;
-        seq(cluster.submit(&message(10_000 + meanwhile, "meanwhile")).await);
+        seq(cluster.submit(&message(10_000 + written.get(), "meanwhile")).await);
+        written.update(|count| count + 1);
     }
+    let meanwhile = written.get();
     // Far more entries were written than the snapshot interval, so the snapshot is usable only if the log after it was
     // kept.
     assert!(meanwhile >= 100, "{meanwhile} messages meanwhile");
