@@ -32,7 +32,7 @@ build: deps ## Build target/release/hansard for local use
 	@scripts/cargo.sh build --bin hansard
 
 dist: export ROCKSDB = bundled
-dist: deps ## Build the optimised production binary, target/dist/hansard (about 30 minutes)
+dist: deps ## Build the optimised production binary, target/dist/hansard (about an hour at first)
 	@$(ENV) && cargo build --profile dist --locked -p hansard-cli
 
 up: build ## Build and run a local cluster of 3 nodes and 2 routers in ./data; Ctrl-C stops it
