@@ -13,7 +13,7 @@ use super::{
     decision::{Decision, Situation, decide},
     greeting::greet,
 };
-use crate::{member::ClusterMember, meta::register, raft::NodeInfo};
+use crate::{incarnations::may_bind, member::ClusterMember, meta::register, raft::NodeInfo};
 
 /// The interval between rounds of `Greet` calls to the seeds.
 pub(crate) const PERIOD: Duration = Duration::from_millis(300);
@@ -104,6 +104,9 @@ async fn bootstrap(node: &ClusterMember, nodes: Vec<NodeInfo>) -> Result<(), Str
 }
 
 async fn join(node: &ClusterMember, cluster: ClusterId, members: &[NodeInfo]) -> Result<(), String> {
+    if node.binding.cluster().is_none() && !may_bind(node, cluster, members).await {
+        return Err("no seed has confirmed that this node is new".to_owned());
+    }
     node.binding.bind(cluster).map_err(|error| error.to_string())?;
     failpoint::pass(Point::JoinBound);
     // This node may already be a member of `meta`. Other nodes ask it to open its replica only once, and a power cut

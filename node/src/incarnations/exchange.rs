@@ -5,9 +5,10 @@ use std::{
     time::Duration,
 };
 
+use bytes::Bytes;
 use futures_util::future::join_all;
-use hansard_domain::ShardId;
-use hansard_proto::cluster::v1 as wire;
+use hansard_domain::{ClusterId, ShardId};
+use hansard_proto::{cluster::v1 as wire, convert::bytes};
 use tokio::time::Instant;
 use tonic::{Code, Status};
 
@@ -30,10 +31,30 @@ pub(crate) async fn run(node: &ClusterMember, ledger: &Ledger) {
         tokio::time::sleep(ADMISSION_PERIOD).await;
     }
     if let Err(error) = announce_and_admit(node, ledger).await {
-        tracing::error!(%error, "fatal error; stopping this node");
-        node.host.suspend();
-        node.lifecycle.fatal_error.send_replace(Some(error));
+        stop(node, error);
     }
+}
+
+/// Whether this node may bind its data directory to `cluster`. An unbound directory may be a copy from before the node
+/// joined, so one of `members` must respond, and the node stops if any of them has recorded an incarnation.
+pub(crate) async fn may_bind(node: &ClusterMember, cluster: ClusterId, members: &[NodeInfo]) -> bool {
+    let claim = Claim { incarnations: Vec::new(), log_end_at_start: 0, synced: 0 };
+    let mut checked = Witnesses::default();
+    match announce(node, bytes(cluster), claim, members.to_vec(), true, &mut checked).await {
+        Ok(()) => !checked.nodes.is_empty(),
+        // The bootstrapping node has bound this node meanwhile, so the recorded incarnation may be the current one.
+        Err(_) if node.binding.cluster().is_some() => true,
+        Err(error) => {
+            stop(node, error);
+            false
+        }
+    }
+}
+
+fn stop(node: &ClusterMember, error: RunError) {
+    tracing::error!(%error, "fatal error; stopping this node");
+    node.host.suspend();
+    node.lifecycle.fatal_error.send_replace(Some(error));
 }
 
 /// The nodes that had no objection to this incarnation.
@@ -50,7 +71,7 @@ struct Witnesses {
 /// reachable peer has responded.
 async fn announce_and_admit(node: &ClusterMember, ledger: &Ledger) -> Result<(), RunError> {
     let mut checked = Witnesses::default();
-    announce(node, ledger, others(node, ledger), true, &mut checked).await?;
+    announce(node, node.binding.to_wire(), ledger.claim(), others(node, ledger), true, &mut checked).await?;
     let mut reachable = Some(checked.nodes);
     let begun = ledger.begin(u64::from_be_bytes(node.random_bytes())).await;
     // After a failed write, the process is about to exit anyway.
@@ -68,11 +89,12 @@ async fn announce_and_admit(node: &ClusterMember, ledger: &Ledger) -> Result<(),
         if let Some(reachable) = reachable.take() {
             others.retain(|other| reachable.contains(&other.id));
         }
-        announce(node, ledger, others, false, &mut recorded).await?;
+        announce(node, node.binding.to_wire(), ledger.claim(), others, false, &mut recorded).await?;
         let counts = |id| id == node.local.id || recorded.nodes.contains(&id);
         let current = |shard| recorded.admitted_shards.contains(&shard) || admission::is_current(node, shard, counts);
-        let all = node.host.admit(counts, current).await;
-        if all && !recorded.nodes.is_empty() {
+        let has_witness = !recorded.nodes.is_empty();
+        let all = node.host.admit(counts, current, has_witness).await;
+        if all && has_witness {
             ledger.confirmed().await.map_err(|error| RunError::Host(error.to_string()))?;
         }
         tokio::time::sleep(if all { PERIOD } else { ADMISSION_PERIOD }).await;
@@ -102,15 +124,15 @@ fn others(node: &ClusterMember, ledger: &Ledger) -> Vec<NodeInfo> {
 /// becomes a witness.
 async fn announce(
     node: &ClusterMember,
-    ledger: &Ledger,
+    cluster: Bytes,
+    claim: Claim,
     others: Vec<NodeInfo>,
     check_only: bool,
     witnesses: &mut Witnesses,
 ) -> Result<(), RunError> {
-    let claim = ledger.claim();
     let request = wire::NoteLifeRequest {
         node: Some(node.local.clone().into()),
-        cluster: node.binding.to_wire(),
+        cluster,
         lives: claim.incarnations.iter().copied().map(incarnation_to_wire).collect(),
         found: claim.log_end_at_start,
         synced: claim.synced,

@@ -11,6 +11,6 @@ mod ledger;
 mod preflight;
 
 pub(crate) use claim::Claim;
-pub(crate) use exchange::handle_announcement;
+pub(crate) use exchange::{handle_announcement, may_bind};
 pub(crate) use ledger::Ledger;
 pub(crate) use preflight::check_before_opening;

@@ -210,11 +210,17 @@ impl ShardHost {
     ///
     /// New replicas are admitted once `meta` is. `current` says whether a shard's current voters have such a majority:
     /// a replica that was offline knows only the earlier voters, which may be permanently gone.
-    pub async fn admit(&self, counts: impl Fn(u64) -> bool + Sync, current: impl Fn(ShardId) -> bool + Sync) -> bool {
+    ///
+    /// A node that knows no voters may be a copy from before it joined, so it needs another node as a witness.
+    pub async fn admit(
+        &self,
+        counts: impl Fn(u64) -> bool + Sync,
+        current: impl Fn(ShardId) -> bool + Sync,
+        has_witness: bool,
+    ) -> bool {
         let meta = match self.replica(ShardId::META) {
-            // Before bootstrap, no replica can have voted or acknowledged anything.
-            Some(meta) => meta.is_majority(&counts).await.unwrap_or(true) || current(ShardId::META),
-            None => true,
+            Some(meta) => meta.is_majority(&counts).await.unwrap_or(has_witness) || current(ShardId::META),
+            None => has_witness,
         };
         if meta {
             // Cleared first, so that a replica that starts concurrently is either admitted at once or seen by the loop
