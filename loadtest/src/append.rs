@@ -83,7 +83,8 @@ struct State {
 }
 
 /// Runs the test; returns whether it passed.
-pub(crate) async fn run(args: AppendArgs) -> Result<bool> {
+pub(crate) async fn run(mut args: AppendArgs) -> Result<bool> {
+    args.common.for_load_tests = preload::exceeds_quota(&args);
     let knows_processes = args.common.dev || args.common.ready_file.is_some();
     ensure!(args.idle.is_none() || knows_processes, "--idle measures the nodes' processes; add --dev or --ready-file");
     let report = with_target(&args.common, async |target| measure(&args, target).await).await?;
@@ -93,7 +94,7 @@ pub(crate) async fn run(args: AppendArgs) -> Result<bool> {
 async fn measure(args: &AppendArgs, target: &Target) -> Result<Report> {
     let clients = target.connect_many(args.publishers).await.context("cannot connect the publishers")?;
     let rooms = create_rooms(&clients, args.rooms).await.context("cannot create the rooms")?;
-    let preloaded = preload::store(args, &clients).await?;
+    let preloaded = preload::store(args, target, &clients).await?;
     let interval = args.rate.map(|rate| Duration::from_secs_f64(f64::from(args.publishers) / f64::from(rate)));
     let readers = Readers::start(target, &clients[0], args.readers, &rooms).await?;
     let publishers = publishers(args, clients, &rooms, interval);

@@ -94,6 +94,9 @@ pub struct Common {
     /// With --dev: enable the search index, which costs some CPU time per message.
     #[arg(skip)]
     pub search: bool,
+    /// With --dev: start a load-test cluster, in which the test can create users.
+    #[arg(skip)]
+    pub for_load_tests: bool,
     /// Measurement time, in seconds.
     #[arg(long, default_value_t = 10, value_parser = value_parser!(u64).range(1..=3_600))]
     pub seconds: u64,

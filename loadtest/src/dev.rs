@@ -18,6 +18,15 @@ pub(crate) const STOP_TIMEOUT: Duration = Duration::from_secs(60);
 const READY: &str = "ready.json";
 const DATA: &str = "data";
 
+/// The part of a ready file that only a load-test cluster has.
+#[derive(serde::Deserialize)]
+pub(crate) struct Credentials {
+    pub(crate) trunk_token: String,
+    pub(crate) issuer_key: PathBuf,
+    pub(crate) issuer: String,
+    pub(crate) audience: String,
+}
+
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Size {
     pub(crate) nodes: u16,

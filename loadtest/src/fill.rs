@@ -21,12 +21,13 @@ pub(crate) struct Room {
     pub(crate) transcript: Transcript,
 }
 
-/// Creates `count` rooms, distributed among the clients.
+/// Creates `count` rooms, distributed evenly among the clients.
 pub(crate) async fn rooms(clients: &[Client], count: u32, texts: Texts) -> Result<Vec<Arc<Room>>> {
     let next = Arc::new(AtomicU32::new(0));
     let mut creators = JoinSet::new();
-    for creator in 0..IN_FLIGHT.min(count as usize) {
-        let (client, next) = (clients[creator % clients.len()].clone(), next.clone());
+    let clients: Arc<[Client]> = clients.into();
+    for _ in 0..IN_FLIGHT.min(count as usize) {
+        let (clients, next) = (clients.clone(), next.clone());
         creators.spawn(async move {
             let mut created = Vec::new();
             loop {
@@ -34,6 +35,7 @@ pub(crate) async fn rooms(clients: &[Client], count: u32, texts: Texts) -> Resul
                 if number >= count {
                     return Ok::<_, anyhow::Error>(created);
                 }
+                let client = &clients[number as usize % clients.len()];
                 let room = client.create_room(&format!("filled {number}"), "", Visibility::Private).await;
                 let id = room.with_context(|| format!("cannot create room {number} of {count}"))?.id;
                 let transcript = Transcript::new(Texts { room: texts.room + number, ..texts });

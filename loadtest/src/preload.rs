@@ -1,10 +1,10 @@
 //! `load append --preload-rooms` and `--preload-messages`: data that is stored before the measurement, and must not add
 //! to its cost.
 
-use std::time::Duration;
+use std::time::{Duration, UNIX_EPOCH};
 
 use anyhow::{Context, Result};
-use hansard_client::Client;
+use hansard_client::{Client, wire::Issuer};
 use tokio::time::{Instant, sleep};
 
 use crate::{
@@ -12,6 +12,7 @@ use crate::{
     fill,
     history::verify_rooms,
     report::Report,
+    target::Target,
     transcript::{ReadbackErrors, Texts},
 };
 
@@ -23,6 +24,9 @@ const FIRST_ROOM_NUMBER: u32 = 1 << 24;
 const SAMPLED_ROOMS: usize = 64;
 /// The pause after preloading, so that compaction of that data does not count towards the test's cost.
 const COMPACTION_PAUSE: Duration = Duration::from_secs(5);
+/// The number of rooms that one user may create in a day.
+const ROOM_QUOTA: u32 = 1_000;
+const TOKEN_LIFETIME: Duration = Duration::from_secs(24 * 3_600);
 
 #[derive(Default)]
 pub(crate) struct Preloaded {
@@ -33,15 +37,38 @@ pub(crate) struct Preloaded {
     found: ReadbackErrors,
 }
 
+fn room_count(args: &AppendArgs) -> u32 {
+    if args.preload_rooms == 0 && args.preload_messages > 0 { DEFAULT_ROOMS } else { args.preload_rooms }
+}
+
+/// Whether the test has more rooms than the publishers' user may create.
+pub(crate) fn exceeds_quota(args: &AppendArgs) -> bool {
+    args.rooms + room_count(args) > ROOM_QUOTA
+}
+
+/// Returns the sessions that create the rooms. Above the quota, they belong to new users if the cluster allows that.
+async fn owners(args: &AppendArgs, target: &Target, publishers: &[Client]) -> Result<Vec<Client>> {
+    let Some(credentials) = target.credentials.as_ref().filter(|_| exceeds_quota(args)) else {
+        return Ok(publishers.to_vec());
+    };
+    let issuer = Issuer::load(&credentials.issuer_key, &credentials.issuer, &credentials.audience)?;
+    let (run, mut owners) = (UNIX_EPOCH.elapsed()?.as_micros(), Vec::new());
+    for number in 0..room_count(args).div_ceil(ROOM_QUOTA) {
+        let token = issuer.token(&format!("load-owner-{run}-{number}"), "Load owner", TOKEN_LIFETIME);
+        owners.push(target.connect_as(&token).await.context("a room owner cannot sign in")?);
+    }
+    Ok(owners)
+}
+
 /// Stores the requested rooms and messages, and verifies a sample of the rooms.
-pub(crate) async fn store(args: &AppendArgs, clients: &[Client]) -> Result<Preloaded> {
-    let count = if args.preload_rooms == 0 && args.preload_messages > 0 { DEFAULT_ROOMS } else { args.preload_rooms };
+pub(crate) async fn store(args: &AppendArgs, target: &Target, publishers: &[Client]) -> Result<Preloaded> {
+    let count = room_count(args);
     if count == 0 {
         return Ok(Preloaded::default());
     }
     let started = Instant::now();
     let texts = Texts { seed: args.common.seed, room: FIRST_ROOM_NUMBER, bytes: args.bytes as usize };
-    let rooms = fill::rooms(clients, count, texts).await?;
+    let rooms = fill::rooms(&owners(args, target, publishers).await?, count, texts).await?;
     let (rooms_took, started) = (started.elapsed(), Instant::now());
     let each = args.preload_messages.div_ceil(count.into());
     if each > 0 {

@@ -20,7 +20,7 @@ use tokio::signal::unix::{SignalKind, signal};
 use crate::{
     AGENT,
     args::Common,
-    dev::{Dev, STOP_TIMEOUT, Size},
+    dev::{Credentials, Dev, STOP_TIMEOUT, Size},
     meter::Meter,
     process,
     work::WorkMeter,
@@ -35,6 +35,7 @@ pub(crate) struct Target {
     websocket: Option<String>,
     token: String,
     ca: Option<Vec<u8>>,
+    pub(crate) credentials: Option<Credentials>,
     pub(crate) meter: Meter,
     pub(crate) work: WorkMeter,
     dev: Option<Dev>,
@@ -61,6 +62,8 @@ struct Ready {
     routers: Vec<Server>,
     nodes: Vec<Server>,
     tokens: BTreeMap<String, String>,
+    #[serde(flatten)]
+    credentials: Option<Credentials>,
 }
 
 #[derive(Deserialize)]
@@ -124,7 +127,7 @@ impl Target {
             bail!("no router specified: use --dev, --ready-file, or --router (or HANSARD_ROUTER)");
         }
         let (meter, work) = (Meter::default(), WorkMeter::default());
-        let target = Self { routers, websocket: None, token, ca, meter, work, dev: None };
+        let target = Self { routers, websocket: None, token, ca, credentials: None, meter, work, dev: None };
         target.warn_unless_for_load_tests().await?;
         Ok(target)
     }
@@ -230,6 +233,9 @@ async fn start_dev(common: &Common) -> Result<Target> {
     if !common.search {
         flags.push("--no-search");
     }
+    if common.for_load_tests {
+        flags.push("--for-load-tests");
+    }
     if common.no_workers {
         flags.extend(["--no-files", "--no-push", "--no-webhooks"]);
     }
@@ -264,7 +270,7 @@ fn from_ready(path: &Path) -> Result<Target> {
     };
     let websocket = ready.routers.first().and_then(|router| router.ws.clone());
     let routers = ready.routers.into_iter().map(|router| router.grpc).collect();
-    Ok(Target { routers, websocket, token, ca: None, meter, work, dev: None })
+    Ok(Target { routers, websocket, token, ca: None, credentials: ready.credentials, meter, work, dev: None })
 }
 
 #[cfg(test)]

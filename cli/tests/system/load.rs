@@ -128,3 +128,13 @@ fn growth_load_adds_nodes_and_shards_and_loses_nothing() {
     assert!(report["rooms_in_added_shards"].as_u64() > Some(0) && report["acked"].as_u64() > Some(0), "{report}");
     assert!(report["lost"] == 0 && report["duplicated"] == 0 && report["reordered"] == 0, "{report}");
 }
+
+#[test]
+fn benchmark_preloads_more_rooms_than_one_user_may_create() {
+    let dir = tempfile::tempdir_in(env!("CARGO_TARGET_TMPDIR")).unwrap();
+    let line = "load append --dev --nodes 1 --shards 2 --preload-rooms 2000 --rate 100 --warmup 0 --seconds 1";
+    let output = hansard().args(line.split(' ')).arg("--output=json").current_dir(dir.path()).output().unwrap();
+    assert!(output.status.success(), "{output:?}");
+    let report: Value = serde_json::from_slice(&output.stdout).unwrap();
+    assert_eq!(report["preloaded_rooms"], 2_000);
+}

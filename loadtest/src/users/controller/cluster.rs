@@ -13,7 +13,7 @@ use serde::Deserialize;
 
 use crate::{
     AGENT,
-    dev::{Dev, Size},
+    dev::{Credentials, Dev, Size},
     results::{Role, Server},
     users::{
         args::UsersArgs,
@@ -59,14 +59,6 @@ struct Process {
     ws: String,
     /// 0 while the process is down.
     pid: u32,
-}
-
-#[derive(Deserialize)]
-struct Credentials {
-    trunk_token: String,
-    issuer_key: PathBuf,
-    issuer: String,
-    audience: String,
 }
 
 /// Starts a cluster with as many routers as the scenario needs. Disables search and files if the scenario does not use
