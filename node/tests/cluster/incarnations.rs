@@ -18,10 +18,7 @@ use hansard_runtime::net::{Role, TcpTransport, channel};
 use hansard_storage::{Preview, RealDisk};
 use tempfile::TempDir;
 
-use crate::{
-    harness::{Cluster, eventually},
-    router::Router,
-};
+use crate::{harness::Cluster, router::Router};
 
 const ALICE: PersonId = PersonId::from_bytes([1; 16]);
 
@@ -136,17 +133,16 @@ async fn peers_refuse_a_stale_copy_of_a_running_node() {
 async fn copy_from_before_bootstrap_is_refused_before_it_joins() {
     let mut cluster = Cluster::planned(3, |_| {});
     cluster.restart(2).await;
-    let id = cluster.id(2);
     cluster.nodes[2].take().unwrap().shutdown().await;
     let older = copy_of(&cluster.configs[2].data);
     for at in 0..3 {
         cluster.restart(at).await;
     }
     cluster.ready().await;
-    let preview = |dir: &Path| Preview::of(&RealDisk::new(dir)).ok().flatten();
-    let has_recorded =
-        |at: usize| preview(&cluster.configs[at].data).is_some_and(|it| it.incarnations.peers.contains_key(&id));
-    eventually("the peers have recorded the node", || (0..2).all(has_recorded)).await;
+    // A restarted node is ready only once its peers have recorded its incarnation.
+    cluster.nodes[2].take().unwrap().shutdown().await;
+    cluster.restart(2).await;
+    cluster.ready().await;
     cluster.kill(2).await;
 
     cluster.configs[2].data = older.path().to_owned();
@@ -154,7 +150,8 @@ async fn copy_from_before_bootstrap_is_refused_before_it_joins() {
     let message = tokio::time::timeout(Duration::from_secs(60), copy.fatal_error()).await.expect("the copy stops");
     assert!(message.contains("older copy"), "{message}");
     copy.shutdown().await;
-    assert_eq!(preview(older.path()).unwrap().identity.cluster, None, "an unbound node accepts no Raft messages");
+    let preview = Preview::of(&RealDisk::new(older.path())).unwrap().expect("the directory is not in use");
+    assert_eq!(preview.identity.cluster, None, "an unbound node accepts no Raft messages");
     cluster.shutdown().await;
 }
 

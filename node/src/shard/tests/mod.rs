@@ -1,5 +1,6 @@
 //! Tests of complete Raft groups in one process, over an in-memory network.
 
+mod admission;
 mod changes;
 mod cluster;
 mod disk_scrub;
