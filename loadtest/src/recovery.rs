@@ -197,15 +197,12 @@ async fn replace(args: &RecoveryArgs, target: &Target, traffic: &Traffic) -> Res
     }
 }
 
-/// Waits for the wiped node to rejoin as a standby, and returns its id. While the old node is still registered, the new
-/// node's name is the old name with a suffix.
+/// Waits for the wiped node to rejoin as a standby, and returns its id. A temporary cluster has no other standby node.
 async fn wait_for_standby(operator: &Client, name: &str) -> Result<u64> {
-    let (started, prefix) = (Instant::now(), format!("{name}-"));
+    let started = Instant::now();
     loop {
         let status = operator.cluster_status().await?;
-        let mut candidates =
-            status.nodes.iter().filter(|node| node.name.starts_with(&prefix) && node.state() == NodeState::Standby);
-        if let Some(node) = candidates.find(|node| node.reachable) {
+        if let Some(node) = status.nodes.iter().find(|node| node.state() == NodeState::Standby && node.reachable) {
             return Ok(node.id);
         }
         ensure!(started.elapsed() < STEP_TIMEOUT, "{name} did not rejoin as a standby node: {status:?}");
