@@ -25,6 +25,11 @@ impl DiskPressure {
         }
         last.is_some_and(|last| now.saturating_duration_since(last) < RECOVERY_PERIOD)
     }
+
+    /// Ends the recovery period early. A disk that is still nearly full continues to count as full.
+    pub(crate) fn end_recovery(&self) {
+        *self.0.lock() = None;
+    }
 }
 
 #[cfg(test)]

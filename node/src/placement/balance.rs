@@ -33,16 +33,19 @@ pub(crate) async fn run(node: &ClusterMember, directory: &DirectoryHub) {
         if pause == PERIOD { node.host.tick(PERIOD) } else { tokio::time::sleep(pause) }.await;
         pause = PERIOD;
         wrong = if node.clocks.wrong().is_some() { wrong + 1 } else { 0 };
-        let must_evacuate = node.is_full() || wrong >= WRONG_CLOCK_ROUNDS;
+        let may_lead = |id| node.reachable(id) && node.may_lead(id);
         let Some(view) = node.view().filter(|view| view.cluster.is_some()) else { continue };
         let now: BTreeMap<ShardId, NodeId> =
             leaders(node, directory).into_iter().map(|(shard, (_, leader))| (shard, leader)).collect();
         stable = if now == before { stable + 1 } else { 0 };
         before = now;
+        if node.is_full() && is_only_successor(&with_meta_voters(node, &view), &before, me, may_lead) {
+            node.disk_pressure.end_recovery();
+        }
+        let must_evacuate = node.is_full() || wrong >= WRONG_CLOCK_ROUNDS;
         if node.is_draining() || !(must_evacuate || stable >= STABLE_ROUNDS) {
             continue;
         }
-        let may_lead = |id| node.reachable(id) && node.may_lead(id);
         let next = match must_evacuate {
             true => {
                 // A forming shard cannot open while this node leads it.
@@ -76,6 +79,18 @@ fn with_meta_voters(node: &ClusterMember, view: &MetaView) -> MetaView {
         place.voters = meta.status().voters.iter().map(|voter| voter.id).collect();
     }
     view
+}
+
+/// Whether another node leads a shard of this node, and none of that shard's voters may lead. The shard can then
+/// refuse messages until this node takes over.
+fn is_only_successor(
+    view: &MetaView,
+    leaders: &BTreeMap<ShardId, NodeId>,
+    me: NodeId,
+    may_lead: impl Fn(NodeId) -> bool,
+) -> bool {
+    let mut followed = view.places().filter(|place| leaders.get(&place.shard).is_some_and(|leader| *leader != me));
+    followed.any(|place| place.voters.contains(&me) && !place.voters.iter().any(|id| may_lead(*id)))
 }
 
 /// Picks the next shard to transfer away from a node that must not lead, and its new leader. The choice rotates with

@@ -10,7 +10,7 @@ use hansard_node::{Seams, run};
 use hansard_runtime::{Clock, SystemClock};
 
 use crate::{
-    harness::{Cluster, seams},
+    harness::{Cluster, seams, wait_for_metric},
     router::Router,
 };
 
@@ -29,20 +29,6 @@ impl Clock for FastClock {
     fn uptime_us(&self) -> i64 {
         SystemClock.uptime_us()
     }
-}
-
-/// Waits until the value of a node's metric satisfies `condition`.
-async fn wait_for_metric(cluster: &Cluster, at: usize, name: &str, condition: impl Fn(f64) -> bool) {
-    let mut last = String::new();
-    for _ in 0..600 {
-        last = cluster.probe(at, "/metrics").await;
-        let value = last.lines().find_map(|line| line.strip_prefix(name)?.trim().parse().ok());
-        if value.is_some_and(&condition) {
-            return;
-        }
-        tokio::time::sleep(std::time::Duration::from_millis(100)).await;
-    }
-    panic!("{name} did not reach the expected value within a minute:\n{last}");
 }
 
 // Promise time-goes-forward.

@@ -175,3 +175,17 @@ pub(crate) async fn eventually(description: &str, mut done: impl FnMut() -> bool
     }
     panic!("timed out after a minute waiting until {description}");
 }
+
+/// Waits until the value of a node's metric satisfies `condition`.
+pub(crate) async fn wait_for_metric(cluster: &Cluster, at: usize, name: &str, condition: impl Fn(f64) -> bool) {
+    let mut last = String::new();
+    for _ in 0..600 {
+        last = cluster.probe(at, "/metrics").await;
+        let value = last.lines().find_map(|line| line.strip_prefix(name)?.trim().parse().ok());
+        if value.is_some_and(&condition) {
+            return;
+        }
+        tokio::time::sleep(Duration::from_millis(100)).await;
+    }
+    panic!("{name} did not reach the expected value within a minute:\n{last}");
+}

@@ -3,6 +3,7 @@
 
 #![allow(clippy::disallowed_methods, reason = "the tasks of a test end with it")]
 
+mod full_disks;
 mod harness;
 mod hook_fixture;
 mod link;

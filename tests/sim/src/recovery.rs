@@ -14,9 +14,6 @@ use crate::{
 
 /// The guaranteed recovery time.
 const PROMISED: Duration = Duration::from_secs(30);
-/// A node whose disk was full takes no new leadership for this long. If two other nodes have wrong clocks, a shard may
-/// have no other candidate.
-const AFTER_FULL_DISK: Duration = Duration::from_secs(60);
 /// The time allowed for an operator, who checks about every second, to replace lost nodes.
 const REPLACED: Duration = Duration::from_secs(120);
 
@@ -24,8 +21,6 @@ const REPLACED: Duration = Duration::from_secs(120);
 #[derive(Debug)]
 pub(crate) struct Recovery {
     healed: Duration,
-    /// The time in which every client must get an outcome.
-    served_within: Duration,
     /// The index that each surviving replica must reach: its shard's newest at the time that all were running again.
     wanted: Option<BTreeMap<(ShardId, u64), u64>>,
     /// When every client had the outcome of an operation that it began after the repair.
@@ -37,12 +32,9 @@ pub(crate) struct Recovery {
 }
 
 impl Recovery {
-    /// Starts measuring when all faults except clock jumps are repaired. `faults` has the number of faults of each
-    /// kind.
-    pub(crate) fn begin(healed: Duration, faults: &BTreeMap<&'static str, usize>) -> Self {
-        let may_lack_leaders = faults.contains_key("full disk") && faults.get("clock jumped") >= Some(&2);
-        let served_within = if may_lack_leaders { PROMISED + AFTER_FULL_DISK } else { PROMISED };
-        Self { healed, served_within, wanted: None, served: None, caught_up: None, replaced: None }
+    /// Starts measuring when all faults except clock jumps are repaired.
+    pub(crate) fn begin(healed: Duration) -> Self {
+        Self { healed, wanted: None, served: None, caught_up: None, replaced: None }
     }
 
     /// Records the milestones that have been reached.
@@ -62,7 +54,7 @@ impl Recovery {
     /// Describes the milestones that were reached too late or never.
     pub(crate) fn late(&self) -> Vec<String> {
         let promises = [
-            ("everybody is answered", self.served, self.served_within),
+            ("everybody is answered", self.served, PROMISED),
             ("replicas have caught up", self.caught_up, PROMISED),
             ("lost nodes are replaced", self.replaced, REPLACED),
         ];

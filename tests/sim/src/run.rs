@@ -221,7 +221,7 @@ impl Run<'_> {
         }
         let now = self.sim.elapsed();
         faults.heal(&mut self.sim, &mut self.supervisor, now);
-        self.recovery = Some(Recovery::begin(now, &faults.kinds));
+        self.recovery = Some(Recovery::begin(now));
         *kinds = std::mem::take(&mut faults.kinds);
         self.history.with(|inner| inner.leapt_us = faults.leapt_us);
         Ok(())
