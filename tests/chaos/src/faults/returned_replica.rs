@@ -3,11 +3,11 @@
 
 use std::time::{Duration, Instant};
 
-use anyhow::{Context, Result};
+use anyhow::{Context, Result, bail};
 use hansard_client::v1::{GetClusterStatusResponse, Node, NodeState, Shard};
 
 use super::{Fault, Kind, Lane, Outcome};
-use crate::claims::Needs;
+use crate::claims::{Claim, Needs};
 use crate::folder::DataCopy;
 use crate::members::move_replica;
 use crate::progress::of_node;
@@ -28,6 +28,8 @@ pub(super) const KIND: Kind = Kind {
 /// How long to wait for a replica that can move away and back. Nodes may be unreachable, and replicas may still be
 /// moving after an earlier fault.
 const FIND_TIMEOUT: Duration = Duration::from_secs(300);
+/// The number of times that a node is chosen.
+const ATTEMPTS: u32 = 10;
 /// How long to wait for other faults to release the node.
 const CLAIM_TIMEOUT: Duration = Duration::from_secs(600);
 /// The time allowed for a node to delete a replica that moved away. It keeps the data for a minute, counted again from
@@ -49,15 +51,8 @@ struct Trip {
 
 impl Fault for ReturnedReplica {
     fn install(&mut self, rig: &Rig, _: &[usize]) -> Result<Outcome> {
-        let Some(Trip { address, .. }) = find(rig, |_| true) else {
-            return Ok(Outcome::Skipped("no replica can go and come back".to_owned()));
-        };
-        let slot = rig.slot_at(&address)?;
-        let _taken =
-            rig.claims.take_node(slot.number, CLAIM_TIMEOUT).context("another fault does not release the node")?;
-        bring_up(rig, &[slot.number]);
-        // Replicas may have moved while other faults held the node.
-        let trip = find(rig, |trip| trip.address == address).context("no replica of the node can go and come back")?;
+        let (trip, _claim) = claim_trip(rig)?;
+        let slot = rig.slot_at(&trip.address)?;
         move_replica(rig, &trip.shard, trip.home, trip.away)?;
         let until = Instant::now() + REMOVAL_TIMEOUT;
         while applied(slot, &trip.shard).is_none_or(|applied| applied.is_some()) {
@@ -85,10 +80,25 @@ impl Fault for ReturnedReplica {
     }
 }
 
+/// Finds a trip and claims its home node. Replicas and leaders can move while other faults hold that node. If it then
+/// has no trip, the search starts again.
+fn claim_trip(rig: &Rig) -> Result<(Trip, Claim<'_>)> {
+    for _ in 0..ATTEMPTS {
+        let Trip { address, .. } = find(rig, FIND_TIMEOUT, |_| true).context("no replica can move away and back")?;
+        let node = rig.slot_at(&address)?.number;
+        let claim = rig.claims.take_node(node, CLAIM_TIMEOUT).context("another fault does not release the node")?;
+        bring_up(rig, &[node]);
+        if let Some(trip) = find(rig, FIND_TIMEOUT / ATTEMPTS, |trip| trip.address == address) {
+            return Ok((trip, claim));
+        }
+    }
+    bail!("in {ATTEMPTS} attempts, no replica of the claimed node could move away and back")
+}
+
 /// Waits for a trip that satisfies `wanted`.
-fn find(rig: &Rig, wanted: impl Fn(&Trip) -> bool) -> Option<Trip> {
+fn find(rig: &Rig, timeout: Duration, wanted: impl Fn(&Trip) -> bool) -> Option<Trip> {
     let mut found = None;
-    rig.wait(FIND_TIMEOUT, || {
+    rig.wait(timeout, || {
         found = rig.operator.status().ok().and_then(|status| trips(&status).into_iter().find(&wanted));
         found.is_some()
     });
