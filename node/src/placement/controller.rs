@@ -155,18 +155,16 @@ async fn step(
     let replacement = due_replacement(node, view, leaderless_since).map(Next::Place);
     let done = match replacement.or_else(|| steps::next_step(view, |id| node.reachable(id), |id| node.may_lead(id))) {
         None => return Ok(false),
-        Some(Next::Place(wanted)) if wanted.shard == ShardId::META => {
-            meta_voters::move_meta(node, meta, view, &wanted.voters).await.map(drop)
-        }
-        Some(Next::Place(wanted)) => {
-            let wanted = finish_interrupted_move(node, directory, view, &wanted).await?.unwrap_or(wanted);
-            move_shard(node, directory, view, wanted).await
-        }
+        Some(Next::Place(wanted)) => change_placement(node, directory, meta, view, wanted).await,
         Some(Next::Retire(id)) => {
             // The placement no longer lists the node, but a shard's Raft membership still might. A node that still
             // votes must not be switched off.
             for place in &view.shards {
                 if is_member(node, directory, view, place.shard, id).await? {
+                    let first = steps::before_retiring(view, place, |id| node.reachable(id), |id| node.may_lead(id));
+                    if let Some(wanted) = first {
+                        return change_placement(node, directory, meta, view, wanted).await.map(|()| true);
+                    }
                     align_members(node, directory, view, place, LEADER_SEARCH_TIMEOUT).await?;
                 }
             }
@@ -176,6 +174,20 @@ async fn step(
         }
     };
     done.map(|()| true)
+}
+
+async fn change_placement(
+    node: &ClusterMember,
+    directory: &DirectoryHub,
+    meta: &MetaShard,
+    view: &MetaView,
+    wanted: ShardPlace,
+) -> Result<(), String> {
+    if wanted.shard == ShardId::META {
+        return meta_voters::move_meta(node, meta, view, &wanted.voters).await.map(drop);
+    }
+    let wanted = finish_interrupted_move(node, directory, view, &wanted).await?.unwrap_or(wanted);
+    move_shard(node, directory, view, wanted).await
 }
 
 /// Returns a placement that gives a shard a voter that may lead, once shards have lacked one for long enough.

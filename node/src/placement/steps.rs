@@ -41,6 +41,23 @@ pub(super) fn next_step(
     }
 }
 
+/// Returns the change that must precede the retirement of a node that an interrupted move left in the shard of `place`.
+/// That move may have removed a decommissioning voter, which cannot be added again, so `place` cannot be restored.
+pub(super) fn before_retiring(
+    view: &MetaView,
+    place: &ShardPlace,
+    reachable: impl Fn(NodeId) -> bool,
+    may_lead: impl Fn(NodeId) -> bool,
+) -> Option<ShardPlace> {
+    let is_leaving = |id: &NodeId| view.nodes.get(id).is_some_and(|row| row.state == NodeState::Decommissioning);
+    if !place.voters.iter().any(is_leaving) {
+        return None;
+    }
+    let mut remaining = view.clone();
+    remaining.nodes.retain(|id, _| !is_leaving(id) || view.places().any(|place| place.has_replica(*id)));
+    placement::next_step_keeping_leaders(&remaining, &reachable, may_lead)?.place_after(view, reachable)
+}
+
 pub(super) enum Next {
     /// Give a shard these voters and observers.
     Place(ShardPlace),
@@ -67,4 +84,24 @@ pub(super) fn bootstrap_action(
     });
     let places = placement::initial(&nodes, shards.len());
     MetaAction::Bootstrap { cluster, nodes, meta, shards: shards.into_iter().zip(places).collect(), for_load_tests }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn decommissioning_voter_is_replaced_before_another_node_retires() {
+        let row = |id| {
+            let state = if id > 3 { NodeState::Decommissioning } else { NodeState::Active };
+            (id, NodeRow { info: Listed { id, ..Listed::default() }, state, key: None })
+        };
+        let shards = vec![ShardPlace::new(ShardId::from_bytes([1; 16]), &[1, 2, 4])];
+        let view = MetaView { nodes: (1..=5).map(row).collect(), shards, ..MetaView::default() };
+        let reachable = |id| id != 5;
+        assert!(matches!(next_step(&view, reachable, |_| true), Some(Next::Retire(5))));
+        let wanted = before_retiring(&view, &view.shards[0], reachable, |_| true).expect("a move comes first");
+        assert!(wanted.voters.contains(&3) && !wanted.voters.contains(&4), "{:?}", wanted.voters);
+        assert!(before_retiring(&view, &wanted, reachable, |_| true).is_none());
+    }
 }
