@@ -4,6 +4,7 @@ use std::time::Duration;
 
 use futures_util::{StreamExt, stream};
 use hansard_domain::limits::MAX_BATCH_COMMANDS;
+use hansard_domain::meta::compliance::policy::version_of_shard;
 use hansard_domain::{Action, Outcome, PersonId, Refusal, RequestId, RoomId, RuleId, read};
 
 use crate::shard::error::{MembershipError, ProposeError, ReadError, unreadable};
@@ -55,8 +56,10 @@ impl ShardHandle {
                 self.read_index().await.map_err(unconfirmed)?;
                 // Any earlier attempt that was in flight has been applied by now.
                 let first = read::first_outcome(&self.rows(), &unstamped(&request)).map_err(unreadable)?;
+                // As in apply, a decision does not count if the shard has adopted a newer policy.
+                let is_outdated = epoch.policy_version < version_of_shard(&self.rows()).map_err(unreadable)?;
                 self.wait_for_offsite().await?;
-                Ok(first.unwrap_or(Outcome::Refused(refusal)))
+                Ok(first.unwrap_or(Outcome::Refused(if is_outdated { Refusal::PolicyChanged } else { refusal })))
             }
         }
     }

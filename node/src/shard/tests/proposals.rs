@@ -237,3 +237,19 @@ async fn meta_applies_only_decodable_proposals_and_updates_its_view() {
     assert_eq!(meta.view().borrow().cluster, Some(id));
     assert_eq!(meta.status().record.size, 1);
 }
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn leader_with_an_outdated_policy_refuses_nothing_permanently() {
+    let cluster = Cluster::with_room(Kind::Simulated, tuning()).await;
+    let leader = cluster.nodes[cluster.leader().await].shard();
+    // An earlier leader has adopted a policy that this node has not received.
+    let action = Action::SetPolicy { version: 1 };
+    let mut adoption = leader.system_command(action, &Content::default(), hansard_domain::RuleId::ClusterKeepsItself);
+    (adoption.policy_version, adoption.level) = (1, action.level());
+    seq(leader.put(adoption).await.expect("an outcome"));
+    // The first refusals go through the log, and the others are only counted.
+    for id in 0..3 * u64::from(MAX_RECORDED_PER_MINUTE) {
+        let send = request(BEN, 100 + id, Action::SendMessage { room: ROOM }, &Content::text("let me in"));
+        assert_eq!(leader.submit(send).await, Ok(Outcome::Refused(Refusal::PolicyChanged)), "request {id}");
+    }
+}
