@@ -35,7 +35,8 @@ async fn dms(sessions: &[Client], contacts: usize) -> Vec<String> {
         let contact = client.resolve_person(&format!("contact-{number}")).await.expect("an id");
         client.open_direct(&contact.id).await.expect("a DM").id
     };
-    stream::iter((0..contacts).map(open)).buffer_unordered(CONCURRENCY * sessions.len()).collect().await
+    // Each call needs two commits. On a busy machine, hundreds of concurrent calls make each other time out.
+    stream::iter((0..contacts).map(open)).buffer_unordered(CONCURRENCY).collect().await
 }
 
 /// Sends `text` to all DMs concurrently over all sessions. Returns the DMs that accepted it, and the reasons of the
