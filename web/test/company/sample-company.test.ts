@@ -113,6 +113,8 @@ async function scroll(page: Page): Promise<void> {
 async function openRoom(page: Page, room: string): Promise<void> {
   await page.evaluate(async path => {
     const pause = (): Promise<unknown> => new Promise(resolve => setTimeout(resolve, 100));
+    // The click gets its own task, so that the time to receive and compile this script does not count.
+    await pause();
     document.querySelector<HTMLElement>(`.room-link[href="${path}"]`)?.click();
     // Rows are rendered a few at a time.
     for (let [rows, before] = [0, 0]; !rows || rows !== before; ) {

@@ -1,6 +1,6 @@
 // A room's page: its header, messages and composer.
 import { ArrowLeft, Building2, Files, Pin, Search, Star, UserPlus, Users } from 'lucide';
-import type { VNode } from 'preact';
+import { Fragment, type VNode } from 'preact';
 import { useEffect, useLayoutEffect, useMemo, useState } from 'preact/hooks';
 import { plainText } from '../../model/text.ts';
 import { isNotes, mayInvite, type Room } from '../../shared/messages.ts';
@@ -26,7 +26,7 @@ import { removing, showError } from './actions.ts';
 import { Announcer } from './announcer.tsx';
 import { Composer } from './composer.tsx';
 import { MessageList } from './message-list.tsx';
-import { openRoom } from './open-room.ts';
+import { type OpenRoom, openRoom } from './open-room.ts';
 import { RoomIcon, titleOf } from './title.tsx';
 import { UnsentRow } from './unsent.tsx';
 
@@ -35,9 +35,10 @@ const UnknownRoom = lazy(async () => (await import('../more.ts')).UnknownRoom);
 export function RoomPage({ id, at }: { id: string; at: number }): VNode {
   const room = roomOf(id).value;
   if (!room) return roomsKnown.value ? <UnknownRoom key={id} id={id} /> : <Loading />;
-  return <KnownRoom key={id} id={id} at={at} />;
+  return <KnownRoom id={id} at={at} />;
 }
 
+/** Switching rooms reuses the header's elements, which is faster. Each part that has state has the room as its key. */
 function KnownRoom({ id, at }: { id: string; at: number }): VNode {
   const open = useMemo(() => openRoom(id), [id]);
   useEffect(() => {
@@ -49,40 +50,51 @@ function KnownRoom({ id, at }: { id: string; at: number }): VNode {
       cameFrom.value = undefined;
     };
   }, [open]);
-  const isDrawn = useDrawn();
-  const state = open.state.value;
-  const room = roomOf(id).value;
   return (
     <div class="room">
       <DropZone as="main" class="room-main" place={id}>
         <Head id={id} />
-        {room?.outside && (
-          <p class="outside" role="note">
-            <Icon of={Building2} size={16} /> {t('outside')}
-          </p>
-        )}
-        {state === 'ready' || state === 'kept' ? (
-          isDrawn ? (
-            <MessageList key={open.reloads.value} open={open} />
-          ) : (
-            <div class="messages" />
-          )
-        ) : state === 'loading' ? (
-          <RoomLoading id={id} />
-        ) : (
-          <Empty title={t('cannot-show')} text={state.refused} />
-        )}
-        <SoleMemberHint id={id} />
-        {room && Boolean(room.asOf || room.origin) && <ReachabilityBanner room={room} />}
-        <footer class="room-foot">
-          <Typing id={id} />
-          {room?.archived ? <Archived room={room} /> : <Composer open={open} />}
-        </footer>
-        <Announcer open={open} />
+        <Conversation key={id} open={open} />
       </DropZone>
-      {panel.value && <Panel open={open} panel={panel.value} />}
-      {removing.value && <RemoveDialog entry={removing.value} />}
+      <Fragment key={id}>
+        {panel.value && <Panel open={open} panel={panel.value} />}
+        {removing.value && <RemoveDialog entry={removing.value} />}
+      </Fragment>
     </div>
+  );
+}
+
+function Conversation({ open }: { open: OpenRoom }): VNode {
+  const { id } = open;
+  const isDrawn = useDrawn();
+  const state = open.state.value;
+  const room = roomOf(id).value;
+  return (
+    <>
+      {room?.outside && (
+        <p class="outside" role="note">
+          <Icon of={Building2} size={16} /> {t('outside')}
+        </p>
+      )}
+      {state === 'ready' || state === 'kept' ? (
+        isDrawn ? (
+          <MessageList key={open.reloads.value} open={open} />
+        ) : (
+          <div class="messages" />
+        )
+      ) : state === 'loading' ? (
+        <RoomLoading id={id} />
+      ) : (
+        <Empty title={t('cannot-show')} text={state.refused} />
+      )}
+      <SoleMemberHint id={id} />
+      {room && Boolean(room.asOf || room.origin) && <ReachabilityBanner room={room} />}
+      <footer class="room-foot">
+        <Typing id={id} />
+        {room?.archived ? <Archived room={room} /> : <Composer open={open} />}
+      </footer>
+      <Announcer open={open} />
+    </>
   );
 }
 
@@ -128,12 +140,12 @@ function Head({ id }: { id: string }): VNode | null {
       >
         <Icon of={ArrowLeft} size={20} />
       </a>
-      <RoomIcon room={room} size={20} />
+      <RoomIcon key={id} room={room} size={20} />
       <div class="title">
         {/* biome-ignore lint/a11y/useKeyWithClickEvents: the button with the members does the same */}
         <h1 onClick={() => toggle('details')}>{titleOf(room)}</h1>
         {room.peer ? (
-          <PersonSummary id={room.peer} />
+          <PersonSummary key={id} id={room.peer} />
         ) : (
           room.topic && (
             <p title={plainText(room.topic)}>
@@ -142,7 +154,7 @@ function Head({ id }: { id: string }): VNode | null {
           )
         )}
       </div>
-      {mayCall(room) && <CallButton room={id} />}
+      {mayCall(room) && <CallButton key={`call ${id}`} room={id} />}
       <button
         type="button"
         class="icon-button star also-in-details"

@@ -20,14 +20,21 @@ import { IconButton, PageLinks, RoomLink } from './links.tsx';
 import { OutOfSight } from './out-of-sight.tsx';
 import { Section } from './section.tsx';
 
+/** The sections follow the route after the next paint, which keeps clicks responsive. Links follow it at once. */
 export function Sidebar(): VNode {
+  const current = route()[1];
+  const [opened, setOpened] = useState(current);
+  useEffect(() => setOpened(current), [current]);
+  return useMemo(() => <SidebarContent opened={opened} />, [opened]);
+}
+
+function SidebarContent({ opened }: { opened: string | undefined }): VNode {
   const nav = useRef<HTMLElement>(null);
   const [allDms, setAllDms] = useState(false);
   const { company, logo } = branding.value;
   useEffect(() => void readSignInMethods().catch(() => undefined), []);
   const layout = preferences.value;
   const all = roomsByTitle.value.map(room => roomOf(room.id).peek() ?? room);
-  const opened = route()[1];
   const open = all.find(({ id }) => id === opened);
   const here = open?.id;
   const wasUnread = useMemo(() => open !== undefined && belongsInUnread(open), [here]);

@@ -44,7 +44,8 @@ export function PeerQuiet({ open, peer }: { open: OpenRoom; peer: string }): VNo
     );
   }, [open.id, own?.seq]);
   const { begin = '', end = '', weekends, takesUrgent } = times;
-  const clock = clockIn(person?.timeZone);
+  // Converting between time zones is slow, so it is skipped for users without quiet times.
+  const clock = begin || weekends ? clockIn(person?.timeZone) : new Date();
   if (
     !(
       isQuiet(begin, end, clock) ||

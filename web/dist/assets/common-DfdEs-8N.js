@@ -1,0 +1,1 @@
+import{Ln as e}from"./common-CACaWSde.js";var t=t=>e(t).replace(/(^|[ -])\p{Ll}/gu,e=>e.toUpperCase());export{t};

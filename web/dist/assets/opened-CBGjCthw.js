@@ -1,1 +1,0 @@
-export{y as save}from"./common-CgTVW2zT.js";
