@@ -129,23 +129,25 @@ fn growth_load_adds_nodes_and_shards_and_loses_nothing() {
     assert!(report["lost"] == 0 && report["duplicated"] == 0 && report["reordered"] == 0, "{report}");
 }
 
-#[test]
-fn benchmark_preloads_more_rooms_than_one_user_may_create() {
+/// Runs a benchmark that starts its own cluster, and returns its report.
+fn run_benchmark(line: &str) -> Value {
     let dir = tempfile::tempdir_in(env!("CARGO_TARGET_TMPDIR")).unwrap();
-    let line = "load append --dev --nodes 1 --shards 2 --preload-rooms 2000 --rate 100 --warmup 0 --seconds 1";
     let output = hansard().args(line.split(' ')).arg("--output=json").current_dir(dir.path()).output().unwrap();
     assert!(output.status.success(), "{output:?}");
-    let report: Value = serde_json::from_slice(&output.stdout).unwrap();
+    serde_json::from_slice(&output.stdout).unwrap()
+}
+
+#[test]
+fn benchmark_preloads_more_rooms_than_one_user_may_create() {
+    let line = "load append --dev --nodes 1 --shards 2 --preload-rooms 2000 --rate 100 --warmup 0 --seconds 1";
+    let report = run_benchmark(line);
     assert_eq!(report["preloaded_rooms"], 2_000);
 }
 
 #[test]
 fn recovery_benchmark_replaces_a_node_and_loses_nothing() {
-    let dir = tempfile::tempdir_in(env!("CARGO_TARGET_TMPDIR")).unwrap();
     let line = "load recovery --dev --shards 2 --rooms 4 --messages 400 --rate 20 --warmup 0 --seconds 1";
-    let output = hansard().args(line.split(' ')).arg("--output=json").current_dir(dir.path()).output().unwrap();
-    assert!(output.status.success(), "{output:?}");
-    let report: Value = serde_json::from_slice(&output.stdout).unwrap();
+    let report = run_benchmark(line);
     assert!(report["caught_up_messages"].as_u64() >= Some(400), "{report}");
     assert!(report["lost"] == 0 && report["duplicated"] == 0 && report["misplaced"] == 0, "{report}");
 }
