@@ -6,7 +6,7 @@ Usage: scripts/bench.py HANSARD. Environment variables:
 - SECONDS_EACH=10: the duration of each load.
 - BESIDE=COMMAND: benchmarks another system in turns with the standard load, and prints the ratios. The command must
   print `name: value` pairs or a table with one row.
-- LARGE=1: also measures with a million rooms and with ten million stored messages, which takes half an hour.
+- LARGE=1: also measures with a million rooms and with ten million stored messages, which takes 15 minutes.
 - USERS=1: also runs simulated users, up to a million, and saves their reports in target/bench.
 """
 
