@@ -47,7 +47,11 @@ pub const LEVELS: &[Level] = &[
         release: Release { major: 0, minor: 4 },
         summary: "strict mode for offices; failovers that report their loss and hold scheduled messages; recovery from a lost office's disks; encrypted backups; token revocations that stop scheduled messages; profile histories; erasure of profiles, room names and topics; added, weighted and confined shards; webhooks and slash commands; imports from other messengers",
     },
-    // The next level goes here. Its features either say `since 5` in their table, or check the current level.
+    Level {
+        release: Release { major: 0, minor: 5 },
+        summary: "layout changes that can be cancelled or undone; homes and sites of named shards",
+    },
+    // The next level goes here. Its features either say `since 6` in their table, or check the current level.
 ];
 
 /// The lowest level, which is also assumed for data that states no level.
@@ -165,6 +169,10 @@ pub const LINK_PREVIEWS: u64 = 4;
 
 /// The first level at which history can be imported from other messengers.
 pub const IMPORTS: u64 = 4;
+
+/// The first level at which additions and decommissions can be cancelled, a shard's home and sites can change, and an
+/// office can be closed.
+pub const REVERSIBLE_LAYOUT: u64 = 5;
 
 /// The newest level that this program supports.
 pub const NEWEST: u64 = LEVELS.len() as u64;
