@@ -148,7 +148,11 @@ def replicas(company: Company) -> None:
 
     set_fail_points("denver", "log-sync=pause")
     company.expect(
-        "a disk hangs", "LogQueueLong", tolerated="ApplyBehind ReplicaStuck NotReady", LogQueueLong="in denver"
+        "a disk hangs",
+        "DiskStalled LogQueueLong NotReady",
+        tolerated="ApplyBehind ReplicaStuck",
+        DiskStalled="in denver",
+        LogQueueLong="in denver",
     )
     set_fail_points("denver", "")
     company.expect_silence("the disk responds again")

@@ -12,12 +12,12 @@ from prometheus import RULES, Prometheus, wait
 
 # alerts_nightly_test.py must see these alerts fire, and alerts_test.py must see all others.
 NIGHTLY = {
-    *("FsyncSlow", "LogQueueLong", "ApplyBehind", "ReplicaStuck", "CheckpointsBehind", "DiskFillsUp"),
+    *("FsyncSlow", "DiskStalled", "LogQueueLong", "ApplyBehind", "ReplicaStuck", "CheckpointsBehind", "DiskFillsUp"),
     *("NoBackupsForADay", "BackupMissing", "BackupDrillMissing", "UnitFailed", "WebhooksWaiting", "PushesFailing"),
     *("FeedHoles", "ReleasesMixed", "ClocksNotBelieved", "SignaturesOld", "LeaversHeld", "TooFewShards"),
 }
 # Alerts that depend on the machine's disk, which other tests share.
-MACHINE_ALERTS = {"FsyncSlow", "DiskFillsUp"}
+MACHINE_ALERTS = {"FsyncSlow", "DiskStalled", "DiskFillsUp"}
 
 
 def all_alerts() -> set[str]:

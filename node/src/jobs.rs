@@ -17,7 +17,7 @@ use crate::{
     discovery::{bootstrap, cluster_check, peer_probe, readiness},
     incarnations::exchange,
     links::directory,
-    member::leader_contact,
+    member::{disk_health, leader_contact},
     meta::{expiry, lease, levels, profile_expiry, time},
     office,
     placement::{balance, controller, failover, hosting, replica_reports},
@@ -240,6 +240,12 @@ const TABLE: &[Row] = &[
         purpose: "sends scheduled messages and confirmation reminders, in each shard that this node leads",
         period: |_| Some(timers::PERIOD),
         start: Start::Spawn(|node| Box::pin(async move { timers::run(&node).await })),
+    },
+    Row {
+        name: "disk-health",
+        purpose: "detects that the disk hangs or is very slow",
+        period: |_| Some(disk_health::PERIOD),
+        start: Start::Spawn(|node| Box::pin(async move { disk_health::run(&node.member).await })),
     },
     Row {
         name: "failure-detector",

@@ -371,6 +371,7 @@ fn assemble(
         binding,
         registry,
         disk_pressure: DiskPressure::default(),
+        disk_health: Default::default(),
         clocks,
         lifecycle,
     };

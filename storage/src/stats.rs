@@ -11,6 +11,7 @@ macro_rules! stats {
             $($(#[$doc])* pub $name: AtomicU64,)*
             /// The durations of log file syncs.
             pub sync_durations: DurationHistogram,
+            pub(crate) writer: WriterActivity,
         }
 
         /// A copy of the counters and gauges.
@@ -62,5 +63,23 @@ impl Stats {
 
     pub(crate) fn set(gauge: &AtomicU64, n: u64) {
         gauge.store(n, Ordering::Relaxed);
+    }
+}
+
+/// Counts the starts and ends of the writer thread's writes, so it is odd during a write.
+#[derive(Debug, Default)]
+pub(crate) struct WriterActivity(AtomicU64);
+
+impl WriterActivity {
+    pub(crate) fn begin(&self) {
+        self.0.fetch_or(1, Ordering::Relaxed);
+    }
+
+    pub(crate) fn end(&self) {
+        self.0.fetch_add(1, Ordering::Relaxed);
+    }
+
+    pub(crate) fn current(&self) -> Option<u64> {
+        Some(self.0.load(Ordering::Relaxed)).filter(|count| count % 2 == 1)
     }
 }

@@ -283,6 +283,18 @@ impl Store {
         self.inner.log.sync_mark();
     }
 
+    /// Returns a number that identifies the log write in progress, including its sync. Returns `None` between writes,
+    /// and in the modes without threads. Never waits for the disk.
+    pub fn current_write(&self) -> Option<u64> {
+        self.inner.stats.writer.current()
+    }
+
+    /// Makes an idle writer thread write and sync one block, so that [`current_write`](Self::current_write) shows a
+    /// slow disk. Never waits for the disk.
+    pub fn probe_disk(&self) {
+        self.inner.log.probe_disk();
+    }
+
     /// Returns whether new proposals may be accepted, which is false when the disk is nearly full.
     pub fn accepting(&self) -> bool {
         self.inner.space.pressure().accepting

@@ -7,7 +7,7 @@ use hansard_proto::cluster::v1 as wire;
 
 use super::{decision::Greeting, key_check};
 use crate::{
-    member::{ClusterMember, LeadershipReport, LevelSupport},
+    member::{ClusterMember, DiskReport, LeadershipReport, LevelSupport},
     meta::levels,
     raft::NodeInfo,
 };
@@ -42,9 +42,12 @@ pub(crate) async fn greet(node: &ClusterMember, address: &str) -> Result<Greetin
     let greeted = NodeInfo::from(response.node.ok_or_else(|| silent("the peer did not identify itself".to_owned()))?);
     if !node.is_foreign(&response.cluster) {
         if node.record_identity(greeted.clone()) {
+            let longest_write = Duration::from_millis(response.longest_write_ms.into());
+            let disk = DiskReport { is_slow: response.disk_slow, longest_write };
             let leads = response.leads.iter().filter_map(|led| Some((ShardId::from_slice(&led.shard).ok()?, led.term)));
             node.registry
-                .record_leadership(greeted.id, LeadershipReport { full: response.full, leads: leads.collect() });
+                .record_leadership(greeted.id, LeadershipReport { full: response.full, leads: leads.collect(), disk });
+            node.peers.record_longest_write(greeted.id, longest_write);
             levels::check(node, response.levels.as_ref());
             key_check::check(node, &greeted.to_string(), &response.cluster_key);
             node.registry.record_levels(greeted.id, LevelSupport::read(response.release, response.levels));

@@ -17,13 +17,17 @@ use crate::{
 pub(crate) const PERIOD: Duration = Duration::from_millis(250);
 /// A replica counts as caught up when it is within this many entries of the end of its log.
 pub(crate) const MAX_LAG_ENTRIES: u64 = 64;
-/// Updates readiness periodically, until the task is aborted. A node is ready if it is part of a cluster, and every
-/// replica that it hosts has a leader and has caught up.
+/// Updates readiness periodically, until the task is aborted. A node is ready if it is part of a cluster, its disk is
+/// not stalled, and every replica that it hosts has a leader and has caught up.
 pub(crate) async fn run(node: &ClusterMember) {
     let mut unchecked = true;
     loop {
         // Until the cluster exists, the bootstrap job reports why the node is not ready.
-        if let Some(view) = node.view().filter(|view| view.cluster.is_some()) {
+        let view = node.view().filter(|view| view.cluster.is_some());
+        if view.is_some() && node.disk().is_stalled {
+            // This comes first, because the other checks may read from the disk.
+            node.lifecycle.health.set_ready(Err("the disk hangs or is very slow".to_owned()));
+        } else if let Some(view) = view {
             if std::mem::take(&mut unchecked) {
                 warn_on_load_test_mismatch(node, &view);
             }

@@ -2,6 +2,7 @@
 
 mod binding;
 mod connectivity;
+pub(crate) mod disk_health;
 mod disk_pressure;
 pub(crate) mod leader_contact;
 mod peer_clients;
@@ -10,10 +11,11 @@ mod reports;
 pub(crate) mod shard_calls;
 
 pub(crate) use binding::Binding;
+pub(crate) use disk_health::DiskHealth;
 pub(crate) use disk_pressure::DiskPressure;
 pub(crate) use peer_clients::PeerClients;
 pub(crate) use registry::NodeRegistry;
-pub(crate) use reports::{LeadershipReport, LevelSupport, ReplicaReport};
+pub(crate) use reports::{DiskReport, LeadershipReport, LevelSupport, ReplicaReport};
 
 use std::sync::{
     Arc,
@@ -32,6 +34,7 @@ use crate::{
     error::RunError,
     raft::{NodeInfo, Peers},
     shard::{MetaShard, Replica, ShardHost},
+    sync::Mutex,
 };
 
 /// This node's identity, its replicas, and its view of the other nodes. It knows nothing of routers and workers.
@@ -50,6 +53,7 @@ pub(crate) struct ClusterMember {
     pub(crate) binding: Binding,
     pub(crate) registry: NodeRegistry,
     pub(crate) disk_pressure: DiskPressure,
+    pub(crate) disk_health: Mutex<DiskHealth>,
     pub(crate) clocks: Arc<Clocks>,
     pub(crate) lifecycle: Lifecycle,
 }
@@ -164,12 +168,17 @@ impl ClusterMember {
         self.disk_pressure.is_full(self.store.accepting(), Instant::now())
     }
 
-    /// Whether a node may lead shards. It may not while its disk is nearly full or its clock is wrong, or right after
-    /// its start.
+    pub(crate) fn disk(&self) -> DiskHealth {
+        *self.disk_health.lock()
+    }
+
+    /// Whether a node may lead shards. It may not while its disk is nearly full or stalled or its clock is wrong, or
+    /// right after its start.
     pub(crate) fn may_lead(&self, id: u64) -> bool {
         match id == self.local.id {
             true => {
                 !self.is_full()
+                    && !self.disk().is_stalled
                     && self.clocks.wrong().is_none()
                     && self.lifecycle.started.elapsed() >= self.config.leadership_delay
             }

@@ -10,7 +10,7 @@ use hansard_domain::ShardId;
 use hansard_proto::v1::FailedLink;
 use tokio::time::Instant;
 
-use super::reports::{LeadershipReport, LevelSupport, ReplicaReport};
+use super::reports::{DiskReport, LeadershipReport, LevelSupport, ReplicaReport};
 use crate::{raft::NodeInfo, sync::Mutex};
 
 /// The maximum number of nodes to track. It exceeds any real cluster, and bounds the memory that unknown callers can
@@ -153,6 +153,11 @@ impl NodeRegistry {
     /// Whether a node last reported that it must not lead any shard.
     pub(crate) fn must_not_lead(&self, id: u64) -> bool {
         self.nodes.lock().get(&id).is_some_and(|peer| peer.leadership.full)
+    }
+
+    /// Returns a node's last report on its disk.
+    pub(crate) fn disk(&self, id: u64) -> DiskReport {
+        self.nodes.lock().get(&id).map(|peer| peer.leadership.disk).unwrap_or_default()
     }
 
     /// Returns the shards that a node last reported to lead, with their terms.

@@ -13,6 +13,16 @@ pub(crate) struct LeadershipReport {
     pub(crate) full: bool,
     /// The shards that the node leads, with their terms.
     pub(crate) leads: Vec<(ShardId, u64)>,
+    pub(crate) disk: DiskReport,
+}
+
+/// The speed of a node's disk. Releases before 0.5 report none, so their disks count as fast.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub(crate) struct DiskReport {
+    /// Whether the disk hangs or is persistently slow.
+    pub(crate) is_slow: bool,
+    /// The longest recent log write, which may be unfinished. Zero if no write was slow.
+    pub(crate) longest_write: Duration,
 }
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]

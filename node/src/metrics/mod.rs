@@ -99,6 +99,7 @@ impl Collector for NodeState {
             ("node_log_queue_depth", "Operations queued for the log writer", store.queue_depth as i64),
             ("node_disk_free_bytes", "Free disk space in bytes", store.free_bytes as i64),
             ("node_disk_bytes", "Total disk size in bytes", disk_bytes(&node.member.config.data).unwrap_or(0) as i64),
+            ("node_disk_slow", "Whether the disk hangs or is very slow", i64::from(node.member.disk().report.is_slow)),
             ("node_state_bytes", "State size on disk in bytes, excluding the log", state_bytes as i64),
             (
                 "node_accepting",

@@ -10,7 +10,7 @@ use hansard_domain::{
     placement::next_handover,
 };
 
-use super::leaders;
+use super::{leaders, stalled_disk};
 use crate::{links::DirectoryHub, member::ClusterMember};
 
 pub(crate) const PERIOD: Duration = Duration::from_millis(1_000);
@@ -35,6 +35,11 @@ pub(crate) async fn run(node: &ClusterMember, directory: &DirectoryHub) {
         wrong = if node.clocks.wrong().is_some() { wrong + 1 } else { 0 };
         let may_lead = |id| node.reachable(id) && node.may_lead(id);
         let Some(view) = node.view().filter(|view| view.cluster.is_some()) else { continue };
+        if node.disk().is_stalled {
+            stalled_disk::transfer_all(node, &view, tries).await;
+            (stable, tries) = (0, tries + 1);
+            continue;
+        }
         let now: BTreeMap<ShardId, NodeId> =
             leaders(node, directory).into_iter().map(|(shard, (_, leader))| (shard, leader)).collect();
         stable = if now == before { stable + 1 } else { 0 };
@@ -54,6 +59,8 @@ pub(crate) async fn run(node: &ClusterMember, directory: &DirectoryHub) {
                 led.extend(forming.map(|(shard, (_, leader))| (shard, leader)));
                 next_evacuation(&with_meta_voters(node, &view), &led, me, tries, may_lead)
             }
+            // An election waits for the voters' disks, and may not finish if they are slow.
+            false if node.disk().report.is_slow => None,
             // Every node computes the same transfer, and only the shard's current leader performs it.
             false => next_handover(&view, &before, may_lead).filter(|(shard, _)| before.get(shard) == Some(&me)),
         };

@@ -10,6 +10,7 @@ mod leaders;
 pub(crate) mod membership;
 mod meta_voters;
 pub(crate) mod replica_reports;
+mod stalled_disk;
 mod steps;
 
 pub(crate) use controller::{move_replica, transfer_leader};

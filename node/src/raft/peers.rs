@@ -82,6 +82,9 @@ impl SentRequests {
     }
 }
 
+/// The most that a slow disk adds to the timeout of an append. Callers have given up by then.
+const MAX_DISK_ALLOWANCE: Duration = Duration::from_secs(10);
+
 /// This node's streams to all other nodes.
 pub struct Peers {
     local: NodeInfo,
@@ -140,6 +143,14 @@ impl Peers {
         }
     }
 
+    /// Extends the timeout of appends to a node whose disk is slow. An append may wait for the write in progress and
+    /// then for its own, and would otherwise be sent again for ever.
+    pub(crate) fn record_longest_write(&self, node: u64, longest: Duration) {
+        if let Some(peer) = self.peers.lock().expect("lock not poisoned").get(&node) {
+            peer.disk_allowance_ms.store((longest * 2).min(MAX_DISK_ALLOWANCE).as_millis() as u64, Ordering::Relaxed);
+        }
+    }
+
     /// Whether a consensus stream to the node is open.
     pub fn reachable(&self, node: u64) -> bool {
         node == self.local.id
@@ -193,13 +204,26 @@ pub(super) struct Peer {
     /// Wakes the connection task when the address changes or the peer is closed.
     changed: Notify,
     closed: AtomicBool,
+    /// See [`Peers::record_longest_write`].
+    disk_allowance_ms: AtomicU64,
     sent: Arc<SentRequests>,
 }
 
 impl Peer {
     fn new(local: u64, node: NodeInfo, dial: Dial, sent: Arc<SentRequests>, confinement: Arc<Confinement>) -> Peer {
         let (id, node, closed) = (node.id, Mutex::new(node), AtomicBool::new(false));
-        Peer { local, id, node, dial, confinement, link: RwLock::default(), changed: Notify::new(), closed, sent }
+        Peer {
+            local,
+            id,
+            node,
+            dial,
+            confinement,
+            link: RwLock::default(),
+            changed: Notify::new(),
+            closed,
+            disk_allowance_ms: AtomicU64::new(0),
+            sent,
+        }
     }
 
     pub(super) fn id(&self) -> u64 {
@@ -263,8 +287,11 @@ impl Peer {
         &self,
         shard: ShardId,
         call: wire::consensus_request::Call,
-        timeout: Duration,
+        mut timeout: Duration,
     ) -> Result<Pending, PeerError> {
+        if matches!(call, wire::consensus_request::Call::Append(_)) {
+            timeout += Duration::from_millis(self.disk_allowance_ms.load(Ordering::Relaxed));
+        }
         let link = self.link().ok_or(PeerError::Down { node: self.id })?;
         if matches!(&call, wire::consensus_request::Call::Append(append) if !append.entries.is_empty()) {
             self.confinement.check(shard, self.id, || link.site.lock().expect("lock not poisoned").clone())?;

@@ -1,14 +1,13 @@
 //! The receiving side of consensus, called by the peer service.
 //!
-//! One task reads a peer's stream and dispatches each request to its shard. A shard's appends are processed and
-//! responded to in order, a bounded number at a time. Other requests get their response as soon as they finish. No
-//! shard waits for another.
+//! One task reads a peer's stream and dispatches each request to its shard. A shard's appends are processed in order,
+//! a bounded number at a time. Every request gets its response as soon as it finishes. No shard waits for another.
 
 use std::collections::HashMap;
 use std::sync::Arc;
 
 use bytes::Bytes;
-use futures_util::stream::FuturesOrdered;
+use futures_util::stream::FuturesUnordered;
 use futures_util::{FutureExt, Stream, StreamExt};
 use hansard_domain::ShardId;
 use hansard_failpoint::{self as failpoint, Point};
@@ -148,9 +147,10 @@ fn start_appends(group: Group, responses: ResponseSender) -> mpsc::Sender<(u64, 
     queue
 }
 
-/// Passes a shard's appends to its Raft group, and sends the responses in the same order.
+/// Passes a shard's appends to its Raft group in order. A heartbeat's response overtakes those that wait for the disk,
+/// or slow disks would cost the leader its lease.
 async fn run_appends(group: Group, mut appends: mpsc::Receiver<(u64, wire::Append)>, responses: ResponseSender) {
-    let mut in_flight = FuturesOrdered::new();
+    let mut in_flight = FuturesUnordered::new();
     loop {
         tokio::select! {
             biased;
@@ -160,9 +160,9 @@ async fn run_appends(group: Group, mut appends: mpsc::Receiver<(u64, wire::Appen
                 // The first poll hands the append to the group; polling in order keeps the appends in order.
                 let mut appended = Box::pin(append_one(group, id, append));
                 if let Some(done) = (&mut appended).now_or_never() {
-                    in_flight.push_back(futures_util::future::Either::Left(std::future::ready(done)));
+                    in_flight.push(futures_util::future::Either::Left(std::future::ready(done)));
                 } else {
-                    in_flight.push_back(futures_util::future::Either::Right(appended));
+                    in_flight.push(futures_util::future::Either::Right(appended));
                 }
             }
             Some((answer, stopped)) = in_flight.next() => {

@@ -15,7 +15,7 @@ use crate::{
 const ALICE: PersonId = PersonId::from_bytes([1; 16]);
 const RESERVE_BYTES: u64 = 1 << 30;
 
-fn seams_with(disk: SimDisk) -> Seams {
+pub(crate) fn seams_with(disk: SimDisk) -> Seams {
     let open = move |options: Options| {
         let options =
             Options { segment_bytes: 4 << 20, ballast_bytes: 0, stop_accepting_below: RESERVE_BYTES, ..options };

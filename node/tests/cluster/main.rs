@@ -30,4 +30,5 @@ mod people;
 mod placement;
 mod roles;
 mod signals;
+mod slow_disks;
 mod status;

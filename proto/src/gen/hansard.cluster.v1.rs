@@ -49,8 +49,8 @@ pub struct GreetResponse {
     /// All nodes known to the responder, including itself.
     #[prost(message, repeated, tag = "5")]
     pub known: ::prost::alloc::vec::Vec<NodeInfo>,
-    /// True if the responder should lead no shards, because its disk is or recently was nearly full, or its clock is
-    /// wrong.
+    /// True if the responder should lead no shards, because its disk is stalled or is or recently was nearly full, or its
+    /// clock is wrong.
     #[prost(bool, tag = "6")]
     pub full: bool,
     /// The shards that the responder leads. Through Raft, a node learns only the leaders of the shards that it hosts.
@@ -75,6 +75,12 @@ pub struct GreetResponse {
     /// True if the responder would bootstrap a cluster for load tests. All initial nodes must agree.
     #[prost(bool, tag = "42")]
     pub for_load_tests: bool,
+    /// True if the responder's disk hangs or is persistently slow.
+    #[prost(bool, tag = "50")]
+    pub disk_slow: bool,
+    /// The duration of the responder's longest recent log write, which may be unfinished. 0 if no write was slow.
+    #[prost(uint32, tag = "51")]
+    pub longest_write_ms: u32,
 }
 impl ::prost::Name for GreetResponse {
     const NAME: &'static str = "GreetResponse";

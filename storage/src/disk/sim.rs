@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 use std::io;
-use std::sync::{Arc, Mutex, MutexGuard};
+use std::sync::{Arc, Condvar, Mutex, MutexGuard};
 use std::time::Duration;
 
 use bytes::Bytes;
@@ -50,6 +50,8 @@ struct Inner {
 #[derive(Clone)]
 pub struct SimDisk {
     inner: Arc<Mutex<Inner>>,
+    /// See [`SimDisk::delay_syncs`]. The condition variable signals a change.
+    sync_delay: Arc<(Mutex<Duration>, Condvar)>,
 }
 
 fn eio() -> io::Error {
@@ -131,7 +133,7 @@ impl SimDisk {
             faults: SimDiskFaults::default(),
             injected_errors: 0,
         };
-        Self { inner: Arc::new(Mutex::new(inner)) }
+        Self { inner: Arc::new(Mutex::new(inner)), sync_delay: Arc::default() }
     }
 
     fn inner(&self) -> MutexGuard<'_, Inner> {
@@ -140,6 +142,20 @@ impl SimDisk {
 
     pub fn set_faults(&self, faults: SimDiskFaults) {
         self.inner().faults = faults;
+    }
+
+    /// Makes each file sync block its thread for this much real time. A change releases the syncs that are waiting.
+    pub fn delay_syncs(&self, delay: Duration) {
+        *locked(&self.sync_delay.0) = delay;
+        self.sync_delay.1.notify_all();
+    }
+
+    fn wait_for_sync(&self) {
+        let current = locked(&self.sync_delay.0);
+        let delay = *current;
+        if !delay.is_zero() {
+            drop(self.sync_delay.1.wait_timeout_while(current, delay, |current| *current == delay));
+        }
     }
 
     /// Returns the number of injected EIOs since the last crash or kill.
@@ -187,7 +203,7 @@ impl SimDisk {
             faults: SimDiskFaults::default(),
             injected_errors: 0,
         };
-        Self { inner: Arc::new(Mutex::new(copied)) }
+        Self { inner: Arc::new(Mutex::new(copied)), sync_delay: Arc::default() }
     }
 
     /// Flips one bit of a file, durably.
@@ -244,6 +260,7 @@ impl DiskFile for SimFile {
     }
 
     fn sync(&self) -> io::Result<()> {
+        self.disk.wait_for_sync();
         let mut inner = self.alive()?;
         if fault_fires(&mut inner.faults.sync_error_after) {
             inner.persist_random_sectors(self.id);

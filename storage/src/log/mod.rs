@@ -183,6 +183,12 @@ impl NodeLog {
         }
     }
 
+    pub(crate) fn probe_disk(&self) {
+        if self.mode == WriterMode::Thread {
+            self.shared.queue.request_probe();
+        }
+    }
+
     /// Adds a shard to the log and assigns its number. It inherits the vote of `former`, its previous replica on this
     /// node.
     pub(crate) fn create(&self, id: ShardId, former: Option<&FormerReplica>) -> Arc<Front> {
@@ -289,14 +295,18 @@ fn write_loop(shared: &Shared, mut writer: Writer, idle: Duration) {
     let mut pace = Pace::default();
     loop {
         let timeout = writer.mark_is_stale().then_some(idle);
-        match shared.queue.drain(shared.batch_bytes, timeout, pace.next()) {
+        let drained = shared.queue.drain(shared.batch_bytes, timeout, pace.next());
+        shared.stats.writer.begin();
+        match drained {
             Drained::Ops(ops) => {
                 pace.begin(Instant::now(), ops.iter().map(Op::size).sum());
                 writer.run(ops);
             }
             Drained::Idle => writer.idle(),
+            Drained::Probe => writer.probe(),
             Drained::Closed => break,
         }
+        shared.stats.writer.end();
     }
     writer.sync_final_mark();
 }

@@ -51,6 +51,8 @@ struct State {
     closed: bool,
     /// Whether a submitter is waiting for space. Notifying costs a system call even without a waiter.
     has_waiter: bool,
+    /// Whether the writer should test the disk, unless it gets an operation first.
+    wants_probe: bool,
 }
 
 pub(crate) struct Queue {
@@ -70,6 +72,8 @@ pub(crate) enum Drained {
     Ops(Vec<Op>),
     /// No operation arrived before the timeout.
     Idle,
+    /// The queue is empty, and [`Queue::request_probe`] was called.
+    Probe,
     /// The queue is closed and empty.
     Closed,
 }
@@ -110,6 +114,9 @@ impl Queue {
     pub(crate) fn drain(&self, max_bytes: usize, timeout: Option<Duration>, not_before: Option<Instant>) -> Drained {
         let mut state = self.state();
         while state.ops.is_empty() && !state.closed {
+            if std::mem::take(&mut state.wants_probe) {
+                return Drained::Probe;
+            }
             match timeout {
                 None => state = self.filled.wait(state).unwrap_or_else(PoisonError::into_inner),
                 Some(timeout) => {
@@ -135,10 +142,17 @@ impl Queue {
             ops.extend(state.ops.pop_front());
         }
         state.bytes -= bytes;
+        state.wants_probe = false;
         if std::mem::take(&mut state.has_waiter) {
             self.drained.notify_all();
         }
         if ops.is_empty() { Drained::Closed } else { Drained::Ops(ops) }
+    }
+
+    /// Wakes an idle writer to test the disk. Never waits for space.
+    pub(crate) fn request_probe(&self) {
+        self.state().wants_probe = true;
+        self.filled.notify_one();
     }
 
     /// Rejects further operations. Queued operations can still be drained.

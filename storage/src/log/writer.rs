@@ -99,8 +99,14 @@ impl Writer {
 
     /// Syncs the tail mark if it is out of date. Called when the queue is empty.
     pub(crate) fn idle(&mut self) {
-        if self.mark_is_stale()
-            && self.shared.failed.get().is_none()
+        if self.mark_is_stale() {
+            self.probe();
+        }
+    }
+
+    /// Writes and syncs the tail mark even if it is current. A sync without a write might not reach the device.
+    pub(crate) fn probe(&mut self) {
+        if self.shared.failed.get().is_none()
             && let Err(error) = self.sync_mark()
         {
             self.fail(&error, Vec::new().into_iter());

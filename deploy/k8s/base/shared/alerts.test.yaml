@@ -107,6 +107,25 @@ tests:
           - {labels: '{alertname="HansardNotReady"}', value: 1}
           - {labels: '{alertname="HansardDescriptorsShort"}', value: 1}
           - {labels: '{alertname="HansardFsyncSlow"}', value: 1}
+  # One disk stalls for five minutes, and another for half a minute.
+  - interval: 15s
+    input_series:
+      - {series: 'hansard_node_disk_slow{instance="n0"}', values: '0x3 1x19 0x8'}
+      - {series: 'hansard_node_disk_slow{instance="n1"}', values: '0x6 1x1 0x23'}
+      - {series: 'hansard_build_info{instance="n0",name="node1",site="denver"}', values: '1x32'}
+      - {series: 'hansard_build_info{instance="n1",name="node2",site="boston"}', values: '1x32'}
+    alert_rule_test:
+      - {eval_time: 105s, alertname: HansardDiskStalled, exp_alerts: []}
+      - eval_time: 2m
+        alertname: HansardDiskStalled
+        exp_alerts:
+          - exp_labels: {severity: page, instance: n0, name: node1, site: denver}
+            exp_annotations:
+              runbook_url: https://docs.example.com/hansard/runbook/HansardDiskStalled.md
+              summary: The disk of node1 in denver hangs or is very slow.
+              description: >-
+                Its shards cannot tolerate another failure. Stop no other node, and repair or replace the disk.
+      - {eval_time: 7m, alertname: HansardDiskStalled, exp_alerts: []}
   # Crash loops under systemd and in a container, and one of an unrelated process.
   - interval: 1m
     input_series:

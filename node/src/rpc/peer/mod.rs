@@ -75,6 +75,7 @@ impl PeerService for Peer {
         let led =
             node.routers.directory.leaders().into_iter().filter(|(_, (_, leader))| *leader == node.member.local.id);
         let led = led.map(|(shard, (term, _))| wire::LedShard { shard: bytes(shard), term });
+        let disk = node.member.disk().report;
         Ok(Response::new(wire::GreetResponse {
             node: Some(node.member.local.clone().into()),
             cluster: node.member.greeted_cluster(),
@@ -86,6 +87,8 @@ impl PeerService for Peer {
             known: known.into_iter().map(Into::into).collect(),
             full: !node.member.may_lead(node.member.local.id),
             leads: led.collect(),
+            disk_slow: disk.is_slow,
+            longest_write_ms: u32::try_from(disk.longest_write.as_millis()).unwrap_or(u32::MAX),
             now_us: node.member.seams.clock.now_us(),
             cluster_key: key_check::newest_key_id(&node.member),
             before: node
