@@ -170,6 +170,9 @@ pub const LINK_PREVIEWS: u64 = 4;
 /// The first level at which history can be imported from other messengers.
 pub const IMPORTS: u64 = 4;
 
+/// The first level at which a restore keeps the offices and the shards' homes.
+pub const RESTORED_HOMES: u64 = 5;
+
 /// The first level at which additions and decommissions can be cancelled, a shard's home and sites can change, and an
 /// office can be closed.
 pub const REVERSIBLE_LAYOUT: u64 = 5;

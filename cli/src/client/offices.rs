@@ -139,7 +139,7 @@ pub(super) fn show(output: Output, status: &GetClusterStatusResponse) -> anyhow:
             office.site.clone(),
             if names.is_empty() { "-".to_owned() } else { names.join(" ") },
             form(office.form()).to_owned(),
-            format!("{settled} of {}", names.len()),
+            format!("{settled} of {}", names.len().max(office.shards as usize)),
             format_duration(office.alone),
             format_duration(office.sign_in),
             yes_no(!office.ack_at_home),

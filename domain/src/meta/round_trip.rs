@@ -8,7 +8,7 @@ use super::model::credential::{Credential, decode_keyring, encode_keyring};
 use super::model::encoding::{decode, encode, open_envelope, wrap_envelope};
 use super::model::failover::{FailoverCount, OfficeFailover, ShardFailover};
 use super::model::import::Import;
-use super::model::office::Office;
+use super::model::office::{Home, Office};
 use super::model::push::{PushHistory, PushSender, Subscription};
 use super::model::social::{CustomEmoji, CustomGroup, Picture, Usage};
 use super::rows::encoding::{
@@ -36,6 +36,7 @@ pub(crate) fn row(table: Table, bytes: &[u8]) -> Result<Vec<u8>, CodecError> {
             encode_shard(ordinal, &place)
         }
         Table::Office => Office::decode(bytes)?.encode(),
+        Table::PendingHome => encode(&decode::<Home>(bytes)?),
         Table::Slot => encode_slots(&decode_slots(bytes)?),
         Table::Moved => encode_moved(decode_moved(bytes)?),
         Table::Revoked => {

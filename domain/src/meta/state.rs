@@ -138,6 +138,10 @@ fn load_view<R: Rows>(rows: &R) -> Result<MetaView, R::Error> {
         let office = expect_intact(Office::decode(value), Table::Office);
         view.offices.insert(String::from_utf8_lossy(site).into_owned(), office);
     })?;
+    each(rows, Table::PendingHome, |key, value| {
+        let home = expect_intact(super::model::encoding::decode(value), Table::PendingHome);
+        view.pending_homes.insert(ShardId::from_bytes(id(key)), home);
+    })?;
     each(rows, Table::Revoked, |_, value| {
         let (token, expires_s) = expect_intact(decode_token(value), Table::Revoked);
         view.tokens.load(&token, expires_s, view.revision);

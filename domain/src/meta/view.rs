@@ -6,7 +6,7 @@ use std::sync::Arc;
 use super::model::audit::Notice;
 use super::model::failover::{FailoverCount, OfficeFailover, ShardFailover};
 use super::model::journal_map::JournalMap;
-use super::model::office::Office;
+use super::model::office::{Home, Office};
 use super::model::placement::{MovedRoom, Node, NodeState, ShardPlace};
 use super::model::policy::Policy;
 use super::model::revoked_tokens::RevokedTokens;
@@ -85,6 +85,8 @@ pub struct MetaView {
     pub throttled: Arc<BTreeMap<PersonId, i64>>,
     /// The office settings, by site name.
     pub offices: BTreeMap<String, Office>,
+    /// The homes that shards had before a restore, and get back once their offices have enough nodes.
+    pub pending_homes: BTreeMap<ShardId, Home>,
     /// The latest forced failover of each site that had one.
     pub failovers: BTreeMap<String, OfficeFailover>,
     /// The latest forced failover of each shard that had one.
@@ -123,6 +125,17 @@ impl MetaView {
     /// Returns a site's home shards, by ordinal. The first one represents the office while it is isolated.
     pub fn shards_at<'a>(&'a self, site: &'a str) -> impl Iterator<Item = &'a ShardPlace> {
         self.shards.iter().filter(move |place| place.is_home(site))
+    }
+
+    /// Returns a shard's home office, even if that is still pending after a restore.
+    pub fn intended_home<'a>(&'a self, place: &'a ShardPlace) -> Option<&'a Home> {
+        place.home.as_ref().or_else(|| self.pending_homes.get(&place.shard))
+    }
+
+    /// Returns a shard's current share of new rooms and users. While its home is pending it gets none, because they
+    /// would move to that office with it. A confined shard keeps its share, since its sites may have no other.
+    pub fn effective_weight(&self, place: &ShardPlace) -> u32 {
+        if self.pending_homes.contains_key(&place.shard) && !place.is_confined() { 0 } else { place.weight }
     }
 
     pub fn site_of(&self, node: NodeId) -> Option<&str> {

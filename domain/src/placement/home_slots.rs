@@ -16,9 +16,9 @@ pub struct ShardTraits {
 }
 
 impl ShardTraits {
-    fn of(place: &ShardPlace) -> Self {
+    fn of(view: &MetaView, place: &ShardPlace) -> Self {
         let home = place.home.as_ref().map(|home| home.site.clone()).unwrap_or_default();
-        Self { home, weight: place.weight, confined: place.confined.clone() }
+        Self { home, weight: view.effective_weight(place), confined: place.confined.clone() }
     }
 
     fn is_confined_to(&self, site: &str) -> bool {
@@ -48,7 +48,10 @@ impl HomeSlots {
     }
 
     pub fn of(view: &MetaView) -> Self {
-        Self::new(view.shards.iter().map(ShardTraits::of), view.slots.iter().map(|ordinal| usize::from(*ordinal)))
+        Self::new(
+            view.shards.iter().map(|place| ShardTraits::of(view, place)),
+            view.slots.iter().map(|ordinal| usize::from(*ordinal)),
+        )
     }
 
     /// Whether no shard has a home office or a changed weight, or was added. Generated ids are then used unchanged.

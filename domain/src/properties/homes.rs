@@ -56,6 +56,65 @@ fn office_needs_enough_nodes_and_leaves_one_shard_spread() {
     assert_eq!((company.homes(), company.view().offices.len()), (vec![""; 4], 0));
 }
 
+/// Restores onto a new node in Boston.
+fn restore_on(company: &mut Fixture, id: u8) {
+    let (cluster, node) = (ClusterId::from_bytes([id; 16]), node(id.into()));
+    assert_eq!(company.run(PersonId::SYSTEM, MetaAction::Restore { cluster, node, statement: "x".into() }), Ok(()));
+}
+
+/// A cluster at feature level 5 that was restored onto node 10. Shard 0 was Boston's, and shard 1 was Bangalore's.
+fn restored_with_homes() -> Fixture {
+    let mut company = four_shards();
+    for level in [4, 5] {
+        assert_eq!(company.run(PersonId::SYSTEM, MetaAction::RaiseLevel(level)), Ok(()));
+    }
+    assert_eq!(company.set(plan("boston", 1, 8)), Ok(()));
+    assert_eq!(company.set(OfficePlan { strict: Some(true), ..plan("bangalore", 1, 9) }), Ok(()));
+    let offices = company.view().offices.clone();
+    restore_on(&mut company, 10);
+    assert_eq!((company.homes(), &company.view().offices), (vec![""; 4], &offices));
+    company
+}
+
+/// Adds nodes at a site, and then gives all shards these voters.
+fn grow(company: &mut Fixture, site: &str, ids: &[u64], voters: [u64; 3]) {
+    let joins = ids.iter().flat_map(|id| [MetaAction::RegisterNode(node_at(*id, site)), MetaAction::ActivateNode(*id)]);
+    let places = company.view().shards.clone().into_iter();
+    let moves =
+        places.map(|it| MetaAction::SetPlacement { shard: it.shard, voters: voters.into(), epoch: it.epoch + 1 });
+    for action in joins.chain(moves) {
+        assert_eq!(company.run(PersonId::SYSTEM, action), Ok(()));
+    }
+}
+
+#[test]
+fn restored_home_takes_effect_once_it_has_nodes_and_an_offsite_replica() {
+    let mut company = restored_with_homes();
+    restore_on(&mut company, 11);
+    let rows: Vec<_> = rows_of(&company.rows).into_iter().filter(|(name, _)| name.starts_with("PendingHome")).collect();
+    golden("level5_pending_homes.hex", &rows);
+    grow(&mut company, "boston", &[12, 13], [11, 12, 13]);
+    assert_eq!(company.homes(), [""; 4], "acks would wait for an off-site replica");
+    grow(&mut company, "bangalore", &[14], [11, 12, 14]);
+    assert_eq!(company.homes(), ["boston", "", "", ""]);
+    grow(&mut company, "bangalore", &[15], [11, 12, 14]);
+    assert_eq!((company.homes(), company.view().pending_homes.len()), (vec!["boston", "bangalore", "", ""], 0));
+}
+
+#[test]
+fn shard_with_a_pending_home_is_reserved_until_its_office_gives_it_up() {
+    let mut company = restored_with_homes();
+    grow(&mut company, "denver", &[11, 12], [10, 11, 12]);
+    let slots = HomeSlots::of(company.view());
+    let ordinal = |n: u128| company.view().slots[usize::from(slots.slot("", &n.to_be_bytes()).expect("a slot"))];
+    assert!((0..1_000).all(|n| ordinal(n) >= 2), "new company-wide rooms must not move to an office later");
+    assert_eq!((company.set(plan("bangalore", 1, 20)), company.set(plan("denver", 1, 8))), (Ok(()), Ok(())));
+    assert_eq!(company.set(plan("denver", 2, 8)), Err(Refusal::TooFewShards));
+    assert_eq!(company.set(plan("bangalore", 0, 20)), Ok(()));
+    grow(&mut company, "bangalore", &[13, 14], [10, 11, 13]);
+    assert_eq!((company.homes(), company.view().pending_homes.len()), (vec!["", "", "denver", ""], 1));
+}
+
 #[test]
 fn longer_previous_lease_applies_until_it_must_have_expired() {
     let mut company = four_shards();

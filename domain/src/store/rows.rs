@@ -257,6 +257,8 @@ tables! {
     TimeIndex = 135,
     /// meta: shard -> the number of its forced failovers, and whether it is still waiting for voters.
     RescueCount = 136,
+    /// meta: shard -> its home office from before a restore, until that takes effect again.
+    PendingHome = 157,
     /// whether outbound, room, webhook -> its definition, its secret and its delivery state.
     Hook = 140,
     /// index of a `scheduled` entry -> the ids of the files that it keeps, until they are sent, moved or erased.

@@ -56,7 +56,7 @@ fn placement(view: &MetaView) -> Placement {
         voters: place.voters.clone(),
         home: place.home.as_ref().map(|home| home.site.clone()).unwrap_or_default(),
         observers: place.observers.clone(),
-        weight: Some(place.weight),
+        weight: Some(view.effective_weight(place)),
         confined: place.confined.clone(),
         rescues: view.failover_counts.get(&place.shard).map_or(0, |count| count.failovers),
     };

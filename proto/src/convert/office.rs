@@ -8,11 +8,11 @@ use hansard_domain::meta::{Form, MetaView, Office, OfficePlan, SiteName};
 use super::{ConvertError, duration};
 use crate::v1;
 
-/// Returns the cluster's offices, ordered by site.
+/// Returns the cluster's offices, ordered by site. Their shard counts include homes that are pending after a restore.
 pub fn all(view: &MetaView) -> Vec<v1::Office> {
     let convert = |(site, office): (&String, &Office)| {
-        let form = view.shards_at(site).find_map(|place| place.home.as_ref()).map(|home| home.form);
-        to_wire(site, view.shards_at(site).count(), form, office)
+        let homes = || view.shards.iter().filter_map(|place| view.intended_home(place)).filter(|it| it.site == *site);
+        to_wire(site, homes().count(), homes().next().map(|home| home.form), office)
     };
     view.offices.iter().map(convert).collect()
 }

@@ -4,7 +4,7 @@ pub(super) mod accounts;
 
 use std::borrow::Cow;
 
-use super::cluster::{failover, nodes, placement, restore, shards};
+use super::cluster::{failover, nodes, pending_homes, placement, restore, shards};
 use super::command::account::AccountAction;
 use super::command::failover::FailoverAction;
 use super::command::import::ImportAction;
@@ -139,7 +139,7 @@ pub(super) fn effect(
         MetaAction::Throttle(action) => throttle::apply(stage, view, command, action, time_us)?,
         MetaAction::Restore { .. } if command.actor != PersonId::SYSTEM => Err(Refusal::NotAllowed),
         MetaAction::Restore { cluster, node, .. } => {
-            let restored = restore::apply(stage, view, *cluster, node);
+            let restored = restore::apply(stage, view, *cluster, node, command.level);
             if restored.is_ok() {
                 imports::cancel_approved(stage, time_us)?;
             }
@@ -179,6 +179,7 @@ pub(super) fn effect(
     };
     if result.is_ok() && changes_view {
         failover::end_waits_for_voters(stage, view);
+        pending_homes::settle(stage, view);
         view.revision += 1;
         let cluster = view.cluster.expect("bootstrapped by now");
         let &mut MetaView { raised_to, raised_us, revision, previous_ids: ref before, for_load_tests, .. } = view;

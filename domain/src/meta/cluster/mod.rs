@@ -3,6 +3,7 @@
 pub mod failover;
 pub(super) mod nodes;
 pub(super) mod offices;
+pub(super) mod pending_homes;
 pub(super) mod placement;
 pub(super) mod restore;
 pub(super) mod shards;

@@ -1,6 +1,6 @@
 //! Configures an office, and chooses its home shards. The controller then moves their replicas.
 
-use super::placement;
+use super::{pending_homes, placement};
 use crate::base::refusal::Refusal;
 use crate::level::OFFICES;
 use crate::limits::MAX_OFFICES;
@@ -16,6 +16,7 @@ const MAX_CLOCK_JUMP_US: i64 = 86_400 * 1_000_000;
 
 /// Checks that the plan is feasible with the cluster's current nodes and shards.
 pub(in crate::meta) fn check(view: &MetaView, plan: &OfficePlan) -> Result<(), Refusal> {
+    let view = &pending_homes::as_if_settled(view);
     let (site, wanted) = (plan.site.as_str(), usize::from(plan.shards));
     let is_new = !view.offices.contains_key(site);
     let active = view.nodes.values().filter(|node| node.state == NodeState::Active);
@@ -57,8 +58,11 @@ pub(in crate::meta) fn set(
     let office = Office { lease_s, sign_in_s, offsite_ack, strict, copies, former_lease: longer };
     stage.put(Table::Office, site.as_bytes(), Some(office.encode()));
     view.offices.insert(site.to_owned(), office);
-    let chosen = choose(view, site, plan.shards.into());
+    let chosen = choose(&pending_homes::as_if_settled(view), site, plan.shards.into());
     for ordinal in 0..view.shards.len() {
+        if pending_homes::revise(stage, view, ordinal, plan, chosen.contains(&ordinal)) {
+            continue;
+        }
         let place = &view.shards[ordinal];
         // A confined shard keeps its home, because it could never get it back.
         let is_at_home = chosen.contains(&ordinal) || (place.is_confined() && place.is_home(site));
@@ -72,7 +76,7 @@ pub(in crate::meta) fn set(
     Ok(())
 }
 
-/// Removes all offices on a restore, because their nodes are gone.
+/// Removes all offices on a restore below feature level 5.
 pub(super) fn remove_all(stage: &mut Stage<'_>, view: &mut MetaView) {
     for site in std::mem::take(&mut view.offices).into_keys() {
         stage.put(Table::Office, site.as_bytes(), None);

@@ -2,10 +2,11 @@
 //! and starts on one node, from which the others copy their replicas. A restore on several nodes assigns their shards
 //! with further commands before any node starts. It is the restore tool that keeps confined shards within their sites.
 
-use super::{failover, nodes, offices, placement, shards};
+use super::{failover, nodes, offices, pending_homes, placement, shards};
 use crate::base::bug::{self, Bug};
 use crate::base::ids::ClusterId;
 use crate::base::refusal::Refusal;
+use crate::level::RESTORED_HOMES;
 use crate::meta::model::placement::{Node, NodeInfo, NodeState};
 use crate::meta::view::MetaView;
 use crate::stage::Stage;
@@ -15,6 +16,7 @@ pub(in crate::meta) fn apply(
     view: &mut MetaView,
     cluster: ClusterId,
     info: &NodeInfo,
+    level: u64,
 ) -> Result<(), Refusal> {
     nodes::check(info)?;
     if view.nodes.contains_key(&info.id) || view.cluster == Some(cluster) {
@@ -28,6 +30,12 @@ pub(in crate::meta) fn apply(
         }
     }
     nodes::put(stage, view, Node { info: info.clone(), state: NodeState::Active, key: None });
+    // The restore raises the cluster to the command's level, so the level of the backup does not matter.
+    if level >= RESTORED_HOMES {
+        pending_homes::remember(stage, view);
+    } else {
+        offices::remove_all(stage, view);
+    }
     for place in view.places().cloned().collect::<Vec<_>>() {
         let mut place = place.restarted_on(info.id);
         if bug::is(Bug::RestoreDropsConfinement) {
@@ -36,7 +44,6 @@ pub(in crate::meta) fn apply(
         placement::replace(stage, view, place);
     }
     shards::remove_forming(stage, view);
-    offices::remove_all(stage, view);
     failover::remove_all(stage, view);
     view.previous_ids.extend(view.cluster.replace(cluster));
     Ok(())
