@@ -75,6 +75,7 @@ mod room_sync;
 mod rooms;
 mod search;
 mod sign_in;
+mod slack_outage;
 mod spam_throttle;
 mod terminal;
 mod threads;

@@ -11,6 +11,7 @@ mod policy;
 mod routes;
 mod scim;
 mod slack_api;
+mod slack_channels;
 mod slack_errors;
 mod stall;
 

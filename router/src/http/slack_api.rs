@@ -10,10 +10,9 @@ use axum::Extension;
 use axum::body::Body;
 use axum::extract::State;
 use axum::response::Response;
-use hansard_domain::limits::MAX_PAGE;
 use hansard_domain::{Refusal, RequestId, RoomId};
 use hansard_proto::rpc::Status;
-use hansard_proto::{fields, status, v1};
+use hansard_proto::{status, v1};
 use hansard_router_base::http_util::{bearer, body, response};
 use hansard_router_base::limits::{HOOK_TIMEOUT, SMALL_BODY_BYTES};
 use hansard_router_base::{reason, refuse};
@@ -26,14 +25,13 @@ use tonic::Code;
 use tracing::Instrument;
 
 use super::hooks::{delivery_id, read_body};
+use super::slack_channels::find_room;
 use super::slack_errors;
 use crate::admission;
 use crate::edge::Edge;
 use crate::hooks::sender::{Dialect, Sender, display_name, seq_of, ts_of};
 
 pub(super) const PATH: &str = "/api/{method}";
-/// The maximum number of pages of the caller's rooms that are searched for a name.
-const MAX_SEARCHED_PAGES: usize = 10;
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum Method {
@@ -209,43 +207,6 @@ fn message_seq(sender: &Sender<'_>, name: &str, ts: Option<&str>) -> Result<u64,
         let text = format!("`{name}` must be the `ts` that chat.postMessage returned");
         sender.refuse(status::new(Code::NotFound, Refusal::TargetUnknown.reason(), text))
     })
-}
-
-/// Resolves a room's id, or the name of one of the caller's rooms. Names are not unique, and anyone can invite a bot to
-/// a namesake, so an ambiguous name is refused.
-async fn find_room(sender: &Sender<'_>, channel: Option<&str>) -> Result<RoomId, Status> {
-    let not_found = |text: &str| sender.refuse(status::new(Code::NotFound, Refusal::RoomUnknown.reason(), text));
-    let channel = channel.unwrap_or_default().trim();
-    if let Ok(room) = channel.parse() {
-        return Ok(room);
-    }
-    let name = bare_name(channel);
-    if name.is_empty() {
-        return Err(not_found("`channel` is missing: send the id or the name of a room"));
-    }
-    let (mut found, mut incomplete, mut page_token) = (Vec::new(), false, String::new());
-    for _ in 0..MAX_SEARCHED_PAGES {
-        let list = v1::ListRoomsRequest { page_size: MAX_PAGE as i32, page_token, ..Default::default() };
-        let page = sender.call(&list).await?;
-        found.extend(page.rooms.into_iter().filter(|room| bare_name(&room.name) == name).map(|room| room.id));
-        (incomplete, page_token) = (incomplete || page.incomplete, page.next_page_token);
-        if page_token.is_empty() {
-            break;
-        }
-    }
-    match found.as_slice() {
-        _ if !page_token.is_empty() => Err(not_found("the caller has too many rooms to search: use the room's id")),
-        [] | [_] if incomplete => {
-            Err(refuse::unavailable(reason::NO_LEADER, "some rooms are unreachable: try again, or use the room's id"))
-        }
-        [room] => Ok(fields::room(room)?),
-        [] => Err(not_found("the caller is not a member of a room with this name: invite it to the room first")),
-        _ => Err(not_found("the caller is a member of several rooms with this name: use the room's id")),
-    }
-}
-
-fn bare_name(channel: &str) -> String {
-    channel.strip_prefix('#').unwrap_or(channel).to_lowercase()
 }
 
 /// Returns the address of the web client: the configured one, or else the one that the caller used.

@@ -16,6 +16,10 @@ use super::{Cx, Serve};
 pub(super) struct Oldest(AtomicI64);
 
 impl Oldest {
+    pub(super) fn none() -> Self {
+        Self(AtomicI64::new(i64::MAX))
+    }
+
     /// Calls a shard. If the response is stale, records its time.
     pub(super) async fn call_node(&self, cx: &Cx<'_>, target: Target, call: Call) -> Result<Outcome, Fault> {
         match cx.edge.upstream.call_as_of(cx.who, target, call).await.map_err(Fault::Node)? {
@@ -30,7 +34,7 @@ impl Oldest {
 
 impl Serve for v1::ReadAsOfRequest {
     async fn serve(self, cx: &Cx<'_>) -> Result<Self::Response, Fault> {
-        let oldest = Oldest(AtomicI64::new(i64::MAX));
+        let oldest = Oldest::none();
         let cx = &Cx { as_of: Some(&oldest), ..*cx };
         let mut read = match self.read {
             Some(ReadRequest::GetRoom(req)) => ReadResponse::GetRoom(Box::pin(req.serve(cx)).await?),

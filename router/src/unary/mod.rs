@@ -30,6 +30,7 @@ mod policy;
 mod proofs;
 mod push;
 mod quarantine;
+pub(crate) mod reachable_rooms;
 mod retention;
 mod reviews;
 mod room_ids;

@@ -1,0 +1,40 @@
+//! The Slack API resolves room names while some shards are unreachable.
+
+use crate::harness::{BANGALORE, BOSTON, Cluster, eventually, post_json};
+
+fn run(cluster: &Cluster, who: &str, router: usize, line: &str) -> String {
+    cluster.run(who, router, &line.split(' ').collect::<Vec<_>>())
+}
+
+/// Posts as Carol through the Slack API in Bangalore. Returns whether the message was accepted.
+fn posts_by_name(cluster: &Cluster, channel: &str) -> bool {
+    let url = format!("{}/api/chat.postMessage", cluster.ready.routers[BANGALORE].url);
+    let bearer = format!("authorization: Bearer {}", cluster.token("carol"));
+    post_json(&url, &[&bearer], &format!(r#"{{"channel":"{channel}","text":"firing"}}"#)).1.contains(r#""ok":true"#)
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn slack_api_posts_by_name_while_other_shards_are_unreachable() {
+    let cluster = &Cluster::start(&["--offices", "--no-search", "--no-files", "--no-push"]);
+    let carol = |line: &str| run(cluster, "carol", BANGALORE, line);
+    for line in ["room create unused", "room create general"] {
+        carol(line);
+    }
+    cluster.wait_applied();
+    cluster.dev(&["cut", "bangalore", "--quiet"]);
+    eventually("the office's copies show that the name is unique", || posts_by_name(cluster, "#unused")).await;
+    assert!(!posts_by_name(cluster, "general"), "an unreachable room has the same name");
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn slack_api_posts_by_name_only_to_a_familiar_room_while_a_shard_has_no_reachable_copy() {
+    let cluster = &Cluster::start(&["--offices", "--no-search", "--no-files", "--no-push"]);
+    run(cluster, "operator1", BOSTON, "cluster shards add 1 --confined boston,denver");
+    for line in ["room create alerts", "send alerts test", "room create unused"] {
+        run(cluster, "carol", BANGALORE, line);
+    }
+    cluster.wait_applied();
+    cluster.dev(&["cut", "bangalore", "--quiet"]);
+    eventually("the alert is posted", || posts_by_name(cluster, "#alerts")).await;
+    assert!(!posts_by_name(cluster, "unused"), "the intended room may be in the confined shard");
+}
