@@ -65,7 +65,7 @@ async fn certificate_role_decides_which_services_are_allowed() {
     let refused = Link::open_with(&addresses[0], "r", Some(node.clone())).await.err().unwrap();
     assert_eq!(status::reason_of(&refused).unwrap(), "WRONG_ROLE");
 
-    // A node relays only for nodes and routers, and only to the cluster's nodes.
+    // A node relays only to the cluster's nodes.
     let relay = async |tls: Arc<Tls>, target: &str| {
         let channel = channel(Arc::new(TcpTransport), &addresses[0], Some(tls), Role::Node).unwrap();
         let request =
@@ -76,7 +76,8 @@ async fn certificate_role_decides_which_services_are_allowed() {
     let denied = Some(tonic::Code::PermissionDenied);
     assert_eq!(relay(router.clone(), &addresses[1]).await, None);
     assert_eq!(relay(router.clone(), &nodes[1].metrics_addr).await, denied);
-    assert_eq!(relay(load("worker", Role::Worker), &addresses[1]).await, denied);
+    assert_eq!(relay(load("worker", Role::Worker), &addresses[1]).await, None);
+    assert_eq!(relay(load("worker", Role::Worker), &nodes[1].metrics_addr).await, denied);
     let as_router = channel(Arc::new(TcpTransport), &addresses[0], Some(router.clone()), Role::Node).unwrap();
     let replayed = PeerServiceClient::new(as_router).replay_lost(wire::ReplayLostRequest::default()).await;
     assert_eq!(replayed.err().map(|status| status.code()), denied);

@@ -16,6 +16,7 @@ mod parts;
 mod person;
 mod push;
 pub mod quiet;
+mod relays;
 mod run;
 mod searches;
 mod shards;

@@ -15,6 +15,7 @@ use tonic::{Code, Status};
 
 use crate::error::RecordError;
 use crate::locations::{ShardInfo, ShardLocations};
+use crate::relays::WorkerTransport;
 
 pub(crate) type Client = RecordServiceClient<Channel>;
 
@@ -75,7 +76,7 @@ pub struct Record {
 
 pub(crate) struct Shared {
     pub(crate) config: RecordConfig,
-    transport: Arc<dyn Transport>,
+    transport: Arc<WorkerTransport>,
     tls: Option<Arc<Tls>>,
     state: Mutex<State>,
 }
@@ -95,6 +96,7 @@ impl Record {
     pub fn new(config: RecordConfig, transport: Arc<dyn Transport>) -> Result<Self, RecordError> {
         let tls = config.tls.as_ref().map(Tls::load).transpose()?;
         config.tls.as_ref().map(|tls| tls.check_site(&config.site)).transpose()?;
+        let transport = WorkerTransport::new(transport, tls.clone());
         Ok(Self {
             shared: Arc::new(Shared { config, transport, tls, state: Mutex::default() }),
             without_content: false,
@@ -287,6 +289,7 @@ impl Shared {
     pub(crate) fn renew_locations(&self, report: wire::ListReplicasResponse) -> Result<ShardLocations, RecordError> {
         let mut state = self.state.lock().unwrap_or_else(PoisonError::into_inner);
         state.locations.renew(report.into())?;
+        self.transport.set_remote_nodes(state.locations.nodes_outside(&self.config.site));
         Ok(state.locations.clone())
     }
 

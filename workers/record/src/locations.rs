@@ -131,6 +131,10 @@ impl ShardLocations {
         self.nodes.get(&node).map(|location| &*location.address)
     }
 
+    pub(crate) fn nodes_outside(&self, site: &str) -> impl Iterator<Item = &NodeLocation> {
+        self.nodes.values().filter(move |location| location.site != site)
+    }
+
     pub(crate) fn addresses(&self) -> impl Iterator<Item = &str> {
         self.nodes.values().map(|location| &*location.address)
     }

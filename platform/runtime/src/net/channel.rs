@@ -74,6 +74,7 @@ fn open(
     Ok(endpoint.connect_with_connector_lazy(service_fn(move |_: Uri| {
         let (transport, tls, address, check) = (transport.clone(), tls.clone(), address.clone(), check.clone());
         async move {
+            let attempt = Attempt { transport: &*transport, address: &address, succeeded: false };
             let connect = async {
                 let io = transport.connect(&address).await?;
                 match (tls, check) {
@@ -91,7 +92,28 @@ fn open(
                     transport.redirect_for(&address).map(|target| format!(" via {target} (reach)")).unwrap_or_default();
                 io::Error::new(io::ErrorKind::TimedOut, format!("timed out connecting to {address}{via}"))
             };
-            tokio::time::timeout(CONNECT_TIMEOUT, connect).await.map_err(timed_out)?.map(TokioIo::new)
+            let connected = tokio::time::timeout(CONNECT_TIMEOUT, connect).await.map_err(timed_out)?;
+            attempt.finish(connected.is_ok());
+            connected.map(TokioIo::new)
         }
     })))
+}
+
+/// Reports a connection attempt when it is dropped, because a caller's own timeout may cancel the attempt.
+struct Attempt<'a> {
+    transport: &'a dyn Transport,
+    address: &'a str,
+    succeeded: bool,
+}
+
+impl Attempt<'_> {
+    fn finish(mut self, succeeded: bool) {
+        self.succeeded = succeeded;
+    }
+}
+
+impl Drop for Attempt<'_> {
+    fn drop(&mut self) {
+        self.transport.record_attempt(self.address, self.succeeded);
+    }
 }

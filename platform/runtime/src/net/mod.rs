@@ -54,6 +54,9 @@ pub trait Transport: Send + Sync + 'static {
     fn redirect_for(&self, _address: &str) -> Option<&str> {
         None
     }
+
+    /// Called when a [`channel`] has connected to `address` and completed its TLS handshake, or has given up.
+    fn record_attempt(&self, _address: &str, _succeeded: bool) {}
 }
 
 pub trait Listener: Send + 'static {
