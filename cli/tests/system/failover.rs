@@ -54,10 +54,6 @@ async fn one_failed_link_is_relayed_and_a_strict_office_never_acks_in_isolation(
     for room in [boston, cluster.room("general"), cluster.room("bangalore")] {
         assert!(!carol.is_provisional(&carol.send(room, "over the relay").await.unwrap()));
     }
-    let (store, mut backup) = (tempfile::tempdir().unwrap(), hansard());
-    backup.args(["backup", "create", "--store"]).arg(store.path());
-    let backup = backup.arg("--config").arg(cluster.data().join("dev/worker.toml")).output().unwrap();
-    assert!(backup.status.success(), "a backup in Boston reaches Bangalore's leaders: {backup:?}");
     cluster.dev(&["join", "bangalore"]);
     eventually("the links are direct", || !run(cluster, "operator1", DENVER, "cluster status").contains("LINKS")).await;
 

@@ -1,6 +1,6 @@
-//! The Slack API resolves room names while some shards are unreachable.
+//! The Slack API and backups keep working while a part of the cluster is unreachable.
 
-use crate::harness::{BANGALORE, BOSTON, Cluster, eventually, post_json};
+use crate::harness::{BANGALORE, BOSTON, Cluster, eventually, hansard, post_json};
 
 fn run(cluster: &Cluster, who: &str, router: usize, line: &str) -> String {
     cluster.run(who, router, &line.split(' ').collect::<Vec<_>>())
@@ -37,4 +37,16 @@ async fn slack_api_posts_by_name_only_to_a_familiar_room_while_a_shard_has_no_re
     cluster.dev(&["cut", "bangalore", "--quiet"]);
     eventually("the alert is posted", || posts_by_name(cluster, "#alerts")).await;
     assert!(!posts_by_name(cluster, "unused"), "the intended room may be in the confined shard");
+}
+
+#[test]
+fn backup_uses_a_relay_while_one_link_is_down() {
+    let cluster = Cluster::start(&["--offices", "--no-search", "--no-files", "--no-push"]);
+    cluster.dev(&["cut", "bangalore", "--from", "boston", "--quiet"]);
+    let (store, mut backup) = (tempfile::tempdir().unwrap(), hansard());
+    backup.args(["backup", "create", "--store"]).arg(store.path());
+    // Unlike worker.toml, an office's settings use the simulated links.
+    let backup = backup.arg("--config").arg(cluster.data().join("dev/worker-boston.toml")).output().unwrap();
+    assert!(backup.status.success(), "{backup:?}");
+    assert!(String::from_utf8_lossy(&backup.stderr).contains("using a relay"), "{backup:?}");
 }
