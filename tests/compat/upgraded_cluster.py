@@ -8,7 +8,7 @@ from compare import Release
 from observer import PAGE_SIZE, SERVICES, Cluster, eventually
 
 RECORDED_LEVEL = 3
-RAISED_LEVEL = 4
+RAISED_LEVEL = 5
 release = Release(pathlib.Path(__file__).resolve().parent / "5bf2861", strict=True)
 
 for service, methods in {
@@ -80,5 +80,5 @@ def continue_export(cluster: Cluster, settings: str, *options: object) -> None:
     for path, old in before.items():
         new = path.read_bytes()
         assert new.startswith(old), f"the export has changed old entries in {path.name}"
-        assert b'"level":4' in new, f"the export has no entry of level 4 in {path.name}"
+        assert f'"level":{RAISED_LEVEL}'.encode() in new, f"the export has no entry of the new level in {path.name}"
     cluster.run("audit", "verify", export, "--known", evidence / "keys", "--strict")
