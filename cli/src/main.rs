@@ -28,6 +28,8 @@ use std::process::ExitCode;
 use anyhow::Result;
 use args::Command;
 use exit::Exit;
+// Rust links a dependency only if it is named.
+use hansard_allocator as _;
 use output::print;
 
 #[cfg(not(test))]

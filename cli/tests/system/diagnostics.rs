@@ -162,3 +162,9 @@ async fn node_distinguishes_expired_certificate_from_wrong_seed() {
     eventually("the node names the seed", || readiness(&url).contains("127.0.0.1:1: Connection refused")).await;
     assert!(!std::fs::read_to_string(other.path().join("log")).unwrap().contains("has expired"));
 }
+
+#[test]
+fn binary_uses_mimalloc() {
+    let output = hansard().arg("--version").env("MIMALLOC_VERBOSE", "1").output().unwrap();
+    assert!(String::from_utf8_lossy(&output.stderr).contains("mimalloc"), "{output:?}");
+}
