@@ -1,7 +1,8 @@
 //! Decides which account a typed name selects.
 //!
 //! Any user can create a bot with any name, and a bot can rename itself. A bot's name therefore counts only together
-//! with its owner: `NAME` selects one of the caller's own bots, and `OWNER/NAME` one of that user's.
+//! with its owner: `NAME` selects one of the caller's own bots, and `OWNER/NAME` one of that user's. An
+//! existing user's subject or user name takes precedence over `NAME`, so that no bot can make it unusable.
 
 use hansard_client::v1::Person;
 use unicode_normalization::UnicodeNormalization;
@@ -109,7 +110,10 @@ impl Matches {
         let is_qualified = self.qualified.as_ref().is_some_and(|(owner, _)| {
             self.bots.iter().any(|bot| bot.owner == *owner && normalized(&bot.name) == self.bot_name())
         });
-        let Self { name, expected, mut users, bots, other_bots, namesakes, .. } = self;
+        let Self { name, expected, mut users, mut bots, mut other_bots, namesakes, .. } = self;
+        if !users.is_empty() && !is_qualified && expected != Expected::Bot {
+            other_bots.append(&mut bots);
+        }
         if bots.is_empty() {
             return match users.len() {
                 0 => Selection::Unknown(other_bots),
@@ -192,7 +196,7 @@ mod tests {
     #[test]
     fn name_shared_with_another_account_is_ambiguous() {
         let own = bot("ann", "Dana");
-        let others = [user("Dana", ""), user("7", "dana"), user("dana@example.com", ""), bot("ben", "Dana")];
+        let others = [user("7", "dana"), user("dana@example.com", ""), bot("ben", "Dana")];
         for other in &others {
             let selected = select("Dana", Existing, &[&own, other]);
             assert!(matches!(&selected, Selection::Ambiguous(both) if both.len() == 2), "{selected:?}");
@@ -200,5 +204,14 @@ mod tests {
         }
         let impostor = user("ann/Dana", "");
         assert_eq!(select("ann/Dana", Existing, &[&own, &impostor]), Selection::Ambiguous(vec![impostor, own]));
+    }
+
+    #[test]
+    fn existing_user_takes_precedence_over_own_bot() {
+        let (own, dana) = (bot("ann", "dana"), user("dana", ""));
+        for expected in [Existing, ExistingOrNew] {
+            assert_eq!(select("dana", expected, &[&own, &dana]), Selection::User(dana.clone(), vec![own.clone()]));
+            assert_eq!(select("ann/dana", expected, &[&own, &dana]), Selection::Bot(own.clone()));
+        }
     }
 }

@@ -66,9 +66,14 @@ fn bot_with_a_copied_name_gets_no_invitation() {
         assert!(cluster.run(subject, 0, &["room", "list"]).contains(&room), "{subject}");
     }
     // A bot can rename itself, so the caller's own bot is not trusted either.
-    for name in ["next-hire", "quinn"] {
-        let bot = create_bot(cluster, "petra", name);
-        let refusal = stderr_of(cluster, "petra", &["room", "invite", &room, name], 2);
-        assert!(refusal.contains(&bot), "{refusal}");
-    }
+    let bot = create_bot(cluster, "petra", "next-hire");
+    let refusal = stderr_of(cluster, "petra", &["room", "invite", &room, "next-hire"], 2);
+    assert!(refusal.contains(&bot), "{refusal}");
+
+    // Nor can it make an existing user's name unusable.
+    let bot = create_bot(cluster, "petra", "quinn");
+    let note = stderr_of(cluster, "petra", &["room", "invite", &room, "quinn"], 0);
+    assert!(note.contains("selects the user") && note.contains(&bot), "{note}");
+    assert!(!members(cluster, "petra", &room).contains(&bot));
+    assert!(cluster.run("quinn", 0, &["room", "list"]).contains(&room));
 }
