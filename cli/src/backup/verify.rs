@@ -3,7 +3,7 @@
 use std::path::PathBuf;
 use std::sync::Arc;
 
-use anyhow::{Context, Result};
+use anyhow::{Context, Result, bail};
 use clap::Args;
 use hansard_domain::ShardId;
 use hansard_domain::meta::MetaView;
@@ -31,10 +31,12 @@ pub(crate) struct VerifyArgs {
     /// A directory with enough free space for a temporary copy of all data [default: the system's temporary directory].
     #[arg(long, value_name = "DIR")]
     scratch: Option<PathBuf>,
-    /// The cluster key file. It need not exist unless the backup is encrypted. Without this option, only the checksums
-    /// of an encrypted backup are verified.
+    /// The cluster key file. It need not exist unless the backup is encrypted.
     #[arg(long, env = "HANSARD_CLUSTER_KEY", value_name = "FILE")]
     cluster_key: Option<PathBuf>,
+    /// Check only that every file is present and matches its checksum. This needs no key, and does not test a restore.
+    #[arg(long)]
+    checksums_only: bool,
     /// Verify only the meta shard and the shards of this part, so that several machines can share the work.
     #[arg(long, value_name = "I/N", default_value = "0/1")]
     part: Part,
@@ -69,8 +71,15 @@ pub(super) async fn run(args: VerifyArgs) -> Result<Exit> {
         let why = format!("this backup has shard {}; name this machine's site with --site", shard.name());
         return Err(Failure::usage(why).into());
     }
-    if target.cluster_key.is_some() && args.cluster_key.is_none() {
+    if args.checksums_only {
         return verify_checksums(&catalog, &point, &args).await;
+    }
+    if let (Some(key), None) = (&target.cluster_key, &args.cluster_key) {
+        bail!(
+            "backup {} is encrypted with cluster key {key}; pass --cluster-key to test a restore, or --checksums-only \
+             to check the files without the key",
+            target.id
+        );
     }
     let keys = match args.cluster_key.clone().map(|file| KeyFile(file).keyring()).transpose() {
         // The supplied restore drills pass a key file whether or not the cluster has one.
@@ -98,7 +107,7 @@ fn scope(backup: &Manifest, verified: &[ShardId]) -> String {
     if names.is_empty() { String::new() } else { format!(" without checking {}", shard_list(&names)) }
 }
 
-/// Checks an encrypted backup and the backups it depends on, as far as possible without the key.
+/// Checks the files of a backup and of the backups it depends on, without reading their content.
 async fn verify_checksums(catalog: &Catalog, point: &RestorePoint, args: &VerifyArgs) -> Result<Exit> {
     let (target, mut files) = (&point.manifest, 0);
     let wanted = target.positions().filter(|(_, shard)| args.wants(shard));
@@ -109,14 +118,7 @@ async fn verify_checksums(catalog: &Catalog, point: &RestorePoint, args: &Verify
             files += 1;
         }
     }
-    eprintln!(
-        "warning: the backup is encrypted with cluster key {}. Its audit log was not verified, and a restore was not \
-         tested; pass --cluster-key to do both",
-        target.cluster_key.as_deref().unwrap_or_default()
-    );
     let (id, until, scope) = (&target.id, &target.until, scope(target, &shards));
-    print::line(&format!(
-        "{id} is complete{scope}: verified only the checksums of {files} encrypted files, up to {until}"
-    ))?;
+    print::line(&format!("{id} is complete{scope}: verified only the checksums of {files} files, up to {until}"))?;
     Ok(Exit::Ok)
 }

@@ -73,15 +73,15 @@ async fn encrypted_cluster_stores_no_plaintext_and_its_key_rotates() {
         run(hansard().args(["backup", "verify", "--store"]).arg(&store).arg("--scratch").arg(backups.path()).args(more))
     };
     verify(&["--cluster-key", file, before_rotation.split(' ').next().unwrap()]).expect("the old key still decrypts");
-    assert!(verify(&[]).unwrap().contains("only the checksums"));
+    assert!(verify(&["--checksums-only"]).unwrap().contains("only the checksums"));
     let newest = files_with(&store, "HANSARDB").into_iter().max().unwrap();
     let intact = std::fs::read(&newest).unwrap();
     std::fs::write(&newest, &intact[..intact.len() - 1]).unwrap();
-    assert!(verify(&[]).unwrap_err().1.contains("truncated"));
+    assert!(verify(&["--checksums-only"]).unwrap_err().1.contains("truncated"));
     std::fs::write(&newest, intact).unwrap();
     let restored = start_from(&["--nodes", "1", "--routers", "1"], |node| {
         let old = ["--cluster-key", old_key.to_str().unwrap()];
-        for result in [verify(&old), restore(&store, node, &[]), restore(&store, node, &old)] {
+        for result in [verify(&[]), verify(&old), restore(&store, node, &[]), restore(&store, node, &old)] {
             let (code, error) = result.unwrap_err();
             assert!(code == 1 && error.contains(&format!("cluster key {}", ring.newest().id())), "{error}");
         }
