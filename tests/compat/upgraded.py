@@ -1,9 +1,10 @@
 #!/usr/bin/env -S python3 -B
-"""Raises the data of release 5bf2861 to feature level 4. Checks that it is unchanged, and that the new features work.
+"""Raises recorded data to the newest feature level. Checks that it is unchanged, and that the new features work.
 
     upgraded.py HANSARD [PART…]
 
-Each part starts from the recorded data in its own folder. Without names, all parts run.
+Each part starts from the recorded data in its own folder. Without names, all parts run. Those whose names start
+with `previous` use the data of release 1be1dfa, and the others that of 5bf2861.
 """
 
 import pathlib
@@ -15,8 +16,9 @@ import upgraded_features
 import upgraded_integrations
 import upgraded_lists
 import upgraded_offices
+import upgraded_previous
 
-MODULES = (upgraded_lists, upgraded_features, upgraded_offices, upgraded_integrations)
+MODULES = (upgraded_lists, upgraded_features, upgraded_offices, upgraded_integrations, upgraded_previous)
 PARTS = {part.__name__.removeprefix("check_"): part for module in MODULES for part in module.PARTS}
 
 
@@ -27,7 +29,7 @@ def main() -> None:
         started = time.monotonic()
         with tempfile.TemporaryDirectory(prefix="hansard-compat") as folder:
             PARTS[name](sys.argv[1], pathlib.Path(folder))
-        print(f"5bf2861 at level 4: {name} passed in {time.monotonic() - started:.0f} s", flush=True)
+        print(f"at the newest level: {name} passed in {time.monotonic() - started:.0f} s", flush=True)
 
 
 if __name__ == "__main__":

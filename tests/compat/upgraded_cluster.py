@@ -47,14 +47,14 @@ def wait_until_applied(cluster: Cluster) -> None:
     cluster.run("dev", "wait", "--data", cluster.data)
 
 
-def raise_level(cluster: Cluster, operator: str = "alice") -> None:
+def raise_level(cluster: Cluster, operator: str = "alice", recorded: int = RECORDED_LEVEL) -> None:
     """Runs `hansard cluster upgrade`, and waits until the new level is in effect on all nodes and routers."""
 
     def status() -> dict:
         return cluster.call(operator, "GetClusterStatus")
 
     level = status()["level"]
-    assert level == RECORDED_LEVEL, f"the recorded data is at level {level}"
+    assert level == recorded, f"the recorded data is at level {level}"
     # The upgrade is refused until the leader of `meta` has heard from every node.
     eventually("all nodes report their levels", lambda: "hansard cluster upgrade" in status()["upgradeWaitsFor"])
     cluster.run("cluster", "upgrade", caller=operator)

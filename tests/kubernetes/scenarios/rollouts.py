@@ -7,11 +7,10 @@ import histories
 import install
 import membership
 from commands import REPOSITORY, manual, run, wait
-from load import FAILURE_SECONDS, Load
+from load import Load
 from namespace import IMAGE, ROUTERS, Namespace
 
 PREVIOUS = "hansard:previous"
-DNS_CACHE_SECONDS = 30
 
 
 def restart() -> None:
@@ -33,24 +32,25 @@ def expect_levels(namespace: Namespace, supported: int, active: int) -> None:
 
 
 def upgrade() -> None:
-    run(f"git -C {REPOSITORY} archive --prefix previous/ 5bf2861 {install.CHART} | tar -x")
+    run(f"git -C {REPOSITORY} archive --prefix previous/ 1be1dfa {install.CHART} | tar -x")
     namespace = install.with_helm(PREVIOUS, f"previous/{install.CHART}")
-    expect_levels(namespace, supported=3, active=3)
+    expect_levels(namespace, supported=4, active=4)
     with Load(namespace) as load:
-        with load.step("upgrade from 5bf2861"):
+        with load.step("upgrade from 1be1dfa"):
             run(f"sed -i s/{PREVIOUS}/{IMAGE}/ values.yaml")
             for command in ("rollout pause", "helm upgrade"):
                 run(manual("kubernetes-rollouts", command))
             assert {pod["spec"]["containers"][0]["image"] for pod in namespace.get(f"pods {ROUTERS}")} == {PREVIOUS}
             run(manual("kubernetes-rollouts", "rollout resume"))
-            expect_levels(namespace, supported=4, active=3)
-        # 5bf2861 can transfer a leadership to a node whose new address stays unknown until DNS caches expire.
-        with load.step("roll back", DNS_CACHE_SECONDS + FAILURE_SECONDS):
+            expect_levels(namespace, supported=5, active=4)
+        with load.step("roll back"):
             run("helm -n hansard rollback hansard")
-            expect_levels(namespace, supported=3, active=3)
+            expect_levels(namespace, supported=4, active=4)
         with load.step("upgrade nodes and routers together, and raise the feature level"):
             install.helm_upgrade()
-            expect_levels(namespace, supported=4, active=3)
+            expect_levels(namespace, supported=5, active=4)
+            # The upgrade is refused while a router of the previous release is still draining.
+            wait("the old routers to exit", lambda: "skip the wait" in membership.status(namespace)["upgradeWaitsFor"])
             namespace.hansard("cluster upgrade")
-            expect_levels(namespace, supported=4, active=4)
+            expect_levels(namespace, supported=5, active=5)
     histories.check(namespace)
