@@ -128,9 +128,15 @@ impl Client {
     }
 
     /// Raises the cluster's feature level to the highest that all nodes support. Earlier releases can then no longer
-    /// serve its data.
+    /// serve its data. Fails with `UPGRADE_WAITS` while a node, router or worker runs an earlier release.
     pub async fn upgrade_cluster(&self) -> Result<UpgradeClusterResponse, ClientError> {
-        let request = UpgradeClusterRequest { request_id: self.request_id().to_string() };
+        self.upgrade_cluster_with(false).await
+    }
+
+    /// Like [`Client::upgrade_cluster`]. With `force`, routers and workers of earlier releases do not prevent it, and
+    /// those workers stop.
+    pub async fn upgrade_cluster_with(&self, force: bool) -> Result<UpgradeClusterResponse, ClientError> {
+        let request = UpgradeClusterRequest { request_id: self.request_id().to_string(), force };
         self.call("hansard.v1.ClusterService/UpgradeCluster", &request, Some(&request.request_id)).await
     }
 

@@ -170,6 +170,14 @@ pub struct ScheduleMessageRequest {
     pub confirmed: bool,
 }
 
+/// Raises the feature level, unless routers or workers of earlier releases are in use.
+#[derive(Clone, PartialEq, Eq, Hash, Message)]
+pub struct UpgradeClusterRequest {
+    /// The idempotency key. Reuse it for every retry.
+    #[prost(string, tag = "1")]
+    pub request_id: String,
+}
+
 macro_rules! impl_proto_name {
     ($($request:ident)*) => {
         $(impl Name for $request {
@@ -188,6 +196,7 @@ macro_rules! impl_proto_name {
 }
 
 impl_proto_name! {
+    UpgradeClusterRequest
     SendMessageRequest EditMessageRequest CreateRoomRequest SetRoomTopicRequest ListSentRequest AllowContactRequest
     AskScopeRequest SetOfficeRequest ScheduleMessageRequest
 }

@@ -1,7 +1,7 @@
 //! Feature levels define which formats and rules a cluster uses, so that different releases can run side by side.
 //!
-//! `meta` stores the current level. It rises when every node supports the next one, through a command that acts as a
-//! barrier in each log. Writers choose formats by the current level, and readers support all levels. Each command
+//! `meta` stores the current level. It rises when every process supports the next one, through a command that acts as
+//! a barrier in each log. Writers choose formats by the current level, and readers support all levels. Each command
 //! carries the level at which it was proposed, so that replicas of different releases apply it identically. See
 //! `docs/integrate/extending.md`.
 
@@ -166,6 +166,13 @@ pub const ALSO_IN_ROOM: u64 = 4;
 
 /// The first level with link previews.
 pub const LINK_PREVIEWS: u64 = 4;
+
+/// The first level at which nodes refuse workers that do not support the cluster's level.
+pub const CHECKED_WORKERS: u64 = 5;
+
+/// The oldest level whose witnesses and backup jobs work at every later one. They pass over unknown entry kinds. Raise
+/// this if a level extends the entry header, or changes how voters, signing keys or erasures are recorded.
+pub const OLDEST_ANY_KIND_WORKER: u64 = 5;
 
 /// The first level at which history can be imported from other messengers.
 pub const IMPORTS: u64 = 4;

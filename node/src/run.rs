@@ -368,6 +368,7 @@ fn assemble(
         peers,
         peer_clients: calls,
         relays,
+        older_programs: Default::default(),
         binding,
         registry,
         disk_pressure: DiskPressure::default(),

@@ -14,6 +14,7 @@ pub mod fields;
 pub mod hot;
 pub mod import_fields;
 pub mod json;
+pub mod levels;
 pub mod lists;
 pub mod methods;
 pub mod pool;

@@ -9,6 +9,7 @@ use std::collections::BTreeMap;
 use anyhow::{Context, Result, bail};
 use chrono::{DateTime, NaiveDateTime, SecondsFormat};
 use hansard_domain::ShardId;
+use hansard_domain::level::NEWEST;
 use serde::{Deserialize, Serialize};
 
 use super::pack::StoredObject;
@@ -118,6 +119,17 @@ impl Shard {
 }
 
 impl Manifest {
+    /// Fails if this release cannot restore the backup. A backup job can copy data of later feature levels.
+    pub(super) fn check_level(&self) -> Result<()> {
+        let Self { id, level, .. } = self;
+        anyhow::ensure!(
+            *level <= NEWEST,
+            "backup {id} is at feature level {level}, but this release supports levels up to {NEWEST}: use the \
+             nodes' release to verify or restore it"
+        );
+        Ok(())
+    }
+
     pub(super) const NAME: &'static str = "manifest.json";
 
     /// Creates a manifest without shards. `place` is the chain's id and the backup's id.
@@ -245,6 +257,17 @@ mod tests {
         let later = text.replace("\"unsaid\"", "\"later\"");
         let shards = Manifest::decode(name, later.as_bytes()).unwrap().shards;
         assert!(shards.values().all(|shard| shard.unsaid.is_empty() && shard.gone.len() == 2));
+    }
+
+    #[test]
+    fn backup_of_a_later_level_is_readable_but_not_restorable() {
+        let name = "20261220T140000.000Z-00000001/20261220T140500.000Z-00000002/manifest.json";
+        let at_level = |level: u64| {
+            let text = include_str!("golden/manifest.json").replace("\"level\": 2", &format!("\"level\": {level}"));
+            Manifest::decode(name, text.as_bytes()).unwrap().check_level()
+        };
+        assert!(at_level(NEWEST).is_ok());
+        assert!(at_level(NEWEST + 1).unwrap_err().to_string().contains("use the nodes' release"));
     }
 
     #[test]

@@ -185,6 +185,7 @@ const INCREMENT_EVERY: Duration = Duration::from_secs(60);
 
 async fn create(args: CreateArgs) -> Result<Exit> {
     let (record, telemetry) = args.common.connect()?;
+    let record = record.for_any_kind();
     let _telemetry = telemetry::init(&telemetry, "hansard-worker", "backup")?;
     let repository = args.place.open()?;
     let job = BackupJob {

@@ -75,6 +75,7 @@ async fn load(
     plan: Option<RestorePlan>,
     choose: Choice<'_>,
 ) -> Result<(Rebuild, u64, Vec<ShardId>)> {
+    point.manifest.check_level()?;
     let (meta, meta_bytes) = sources(catalog, point, config, &[ShardId::META]).await?;
     let rebuild = block_in_place(|| match plan {
         Some(plan) => Rebuild::begin_planned(config, meta_bytes, plan, &OsEntropy),

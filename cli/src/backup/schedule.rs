@@ -64,6 +64,7 @@ const MAX_CHECK_INTERVAL: Duration = Duration::from_secs(600);
 /// Takes backups until a stop signal arrives. A failed backup is logged and retried, unless the error is permanent.
 pub(crate) async fn run(args: ScheduleArgs) -> Result<Exit> {
     let (record, telemetry) = args.common.connect()?;
+    let record = record.for_any_kind();
     let worker = worker_name(args.name.as_deref(), &args.place.store);
     let _telemetry = telemetry::init(&telemetry, "hansard-worker", &worker)?;
     let register = async || {

@@ -365,5 +365,10 @@ pub(crate) enum ClusterCommand {
     /// Raise the feature level to the highest that all nodes support.
     ///
     /// WARNING: you lose the ability to roll back. Earlier releases can no longer start on this data.
-    Upgrade,
+    Upgrade {
+        /// Do not wait for routers and workers of earlier releases. Those workers stop, including backup jobs and
+        /// witnesses.
+        #[arg(long)]
+        force: bool,
+    },
 }

@@ -86,8 +86,8 @@ pub(crate) async fn run(options: &ConnectArgs, repeat: &RetryArgs, command: Clus
             let approval = failover::request(&client, args).await?;
             return operator::show(&client, options, &[approval]).await;
         }
-        ClusterCommand::Upgrade => {
-            let response = client.upgrade_cluster().await?;
+        ClusterCommand::Upgrade { force } => {
+            let response = client.upgrade_cluster_with(force).await?;
             let level = client.cluster_status().await?.level;
             (format!("the cluster is at feature level {level}"), render::object(&response)?)
         }

@@ -2,6 +2,7 @@
 
 use anyhow::Result;
 use hansard_domain::ShardId;
+use hansard_domain::read::OpaqueEntry;
 use hansard_evidence::Ledger;
 use hansard_record::Record;
 
@@ -25,12 +26,19 @@ pub(crate) async fn read_ledger(record: &Record) -> Result<Ledger> {
     let (size, mut next) = (record.size(ShardId::META).await?, 0);
     let (mut follow, mut ledger) = (record.follow(ShardId::META, 0), Ledger::default());
     while next < size {
-        for entry in follow.next().await? {
-            next += 1;
-            if Ledger::is_affected_by(entry.header.kind) {
-                ledger.take(entry.header.kind, &entry.content().unwrap_or_default())?;
-            }
-        }
+        let entries = follow.next_opaque().await?;
+        next += entries.len() as u64;
+        update_ledger(&mut ledger, entries)?;
     }
     Ok(ledger)
+}
+
+/// Applies those entries of `meta` that change signing keys or voters.
+pub(super) fn update_ledger(ledger: &mut Ledger, entries: Vec<OpaqueEntry>) -> Result<()> {
+    for entry in entries {
+        if let Some(entry) = entry.interpret_known()?.filter(|entry| Ledger::is_affected_by(entry.header.kind)) {
+            ledger.take(entry.header.kind, &entry.content().unwrap_or_default())?;
+        }
+    }
+    Ok(())
 }

@@ -5,11 +5,12 @@
 
 use anyhow::Result;
 use hansard_domain::ShardId;
-use hansard_domain::record::leaf_hashes;
+use hansard_domain::read::OpaqueEntry;
 use hansard_domain::tree::Frontier;
 use hansard_evidence::{Checkpoint, Ledger, Verifier};
 use hansard_record::Record;
 
+use super::keys::update_ledger;
 use crate::exit::Failure;
 
 /// Returns the nodes' keys according to the entries that a trusted checkpoint of `meta` covers.
@@ -19,12 +20,10 @@ use crate::exit::Failure;
 pub(crate) async fn vouched_keys(record: &Record, meta: &Checkpoint) -> Result<Vec<Verifier>> {
     let (mut follow, mut tree, mut ledger) = (record.follow(ShardId::META, 0), Frontier::default(), Ledger::default());
     while tree.size() < meta.size {
-        let mut entries = follow.next().await?;
+        let mut entries = follow.next_opaque().await?;
         entries.truncate(usize::try_from(meta.size - tree.size()).unwrap_or(usize::MAX));
-        tree.extend(&mut leaf_hashes(entries.iter().map(|entry| (entry.header, &entry.body))));
-        for entry in entries.iter().filter(|entry| Ledger::is_affected_by(entry.header.kind)) {
-            ledger.take(entry.header.kind, &entry.content().unwrap_or_default())?;
-        }
+        tree.extend(&mut entries.iter().map(OpaqueEntry::leaf_hash).collect::<Vec<_>>());
+        update_ledger(&mut ledger, entries)?;
     }
     if tree.root() != meta.root {
         let what = "the entries of `meta` that the nodes returned do not match its checkpoint. Keep your saved \

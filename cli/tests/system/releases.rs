@@ -6,13 +6,24 @@
 use std::{
     path::{Path, PathBuf},
     process::{Child, Command, Stdio},
+    sync::Arc,
 };
 
 use hansard_client::v1::{GetClusterStatusResponse, Visibility};
-use hansard_domain::{RoomId, limits::SLOTS};
+use hansard_domain::{
+    RoomId, ShardId,
+    level::{ADDED_SHARDS, NEWEST},
+    limits::SLOTS,
+};
+use hansard_proto::{
+    cluster::v1::{FollowRecordRequest, ListReplicasRequest, record_service_client::RecordServiceClient},
+    convert::bytes,
+};
+use hansard_runtime::net::{Role, TcpTransport, Tls, TlsPaths, channel};
+use tonic::transport::Channel;
 
 use crate::{
-    harness::{Cluster, eventually, metric, ready},
+    harness::{Cluster, TEST_TIMEOUT, eventually, metric, ready},
     traffic::{Traffic, client},
 };
 
@@ -77,6 +88,32 @@ impl Mixed {
         command
     }
 
+    /// Runs `hansard cluster upgrade` until it succeeds. Nodes may notice late that a stopped process has disconnected.
+    async fn raise_level(&self, operator: &str) {
+        eventually("the level rises", || {
+            let output = self.cluster.try_run(operator, 0, &["cluster", "upgrade"]);
+            let error = String::from_utf8_lossy(&output.stderr);
+            assert!(output.status.success() || error.contains("UPGRADE_WAITS"), "{error}");
+            output.status.success()
+        })
+        .await;
+        assert_eq!(u64::from(self.status().await.level), NEWEST);
+    }
+
+    /// Connects to one node as a worker that declares no feature level.
+    async fn older_worker(&self, node: usize) -> RecordServiceClient<Channel> {
+        let file = |name: &str| self.cluster.data().join("dev").join(name);
+        let tls = Tls::load(&TlsPaths::mutual(file("worker.pem"), file("worker.key"), file("ca.pem"))).unwrap();
+        let address = &self.cluster.ready.nodes[node].rpc;
+        let mut worker =
+            RecordServiceClient::new(channel(Arc::new(TcpTransport), address, Some(tls), Role::Node).unwrap());
+        worker
+            .list_replicas(ListReplicasRequest { supports_added_shards: true })
+            .await
+            .expect("the worker is admitted");
+        worker
+    }
+
     async fn status(&self) -> GetClusterStatusResponse {
         client(&self.cluster, "alice").await.cluster_status().await.expect("a status")
     }
@@ -118,24 +155,31 @@ async fn rolling_upgrade_can_be_rolled_back_until_the_level_rises() {
     let all = ["node1", "node2", "node3", "router1", "router2"];
     mixed.roll_out(all, &released, &traffic).await;
     mixed.roll_out(all, &current, &traffic).await;
-    let status = mixed.status().await;
-    assert_eq!(status.level, level, "the level waits for an operator");
-    assert!(status.upgrade_waits_for.contains("hansard cluster upgrade"), "{}", status.upgrade_waits_for);
+    for node in 0..3 {
+        let status = || mixed.cluster.run("alice", 0, &["cluster", "status"]);
+        eventually("no older program is connected", || status().contains("hansard cluster upgrade")).await;
+        let _worker = mixed.older_worker(node).await;
+        let refused = operator.upgrade_cluster().await.expect_err("a worker at any node delays the level");
+        assert!(refused.to_string().contains("a worker at 127.0.0.1 (connected)"), "{refused}");
+    }
+    assert_eq!(mixed.status().await.level, level, "the level waits for an operator");
     let room = operator.create_room("levels", "", Visibility::Private).await.expect("a room").id;
     let seq = operator.send(&room, "shipped").await.expect("sent").seq;
     let use_next_level = async || match level {
         1 => operator.react(&room, seq, "🎉", false).await.map(drop),
         2 => operator.rebalance_shard("0").await.map(drop),
-        3 => {
+        3 | 4 => {
             let lease = Some(prost_types::Duration { seconds: 3_600, nanos: 0 });
             let office = hansard_client::v1::Office { site: "boston".into(), alone: lease, ..Default::default() };
             operator.set_office_with(office, Some(true)).await.map(drop)
         }
         _ => panic!("no release has level {level}"),
     };
-    assert_eq!(use_next_level().await.expect_err("the level has not risen yet").reason(), Some("LEVEL_TOO_LOW"));
+    if level < 4 {
+        assert_eq!(use_next_level().await.expect_err("the level has not risen yet").reason(), Some("LEVEL_TOO_LOW"));
+    }
 
-    operator.upgrade_cluster().await.expect("all nodes can serve the next level");
+    mixed.raise_level("alice").await;
     let status = mixed.status().await;
     assert!(status.level > level && status.level_since.is_some() && status.upgrade_waits_for.is_empty(), "{status:?}");
     use_next_level().await.expect("the level has risen");
@@ -175,15 +219,27 @@ async fn an_upgraded_cluster_adds_shards_once_its_routers_are_upgraded() {
         String::from_utf8_lossy(&output.stderr).into_owned()
     };
     let add = ["cluster", "shards", "add", "1"];
-    assert!(refusal(&mixed, 0, &add).contains("LEVEL_TOO_LOW"));
+    let predates_added_shards = u64::from(mixed.status().await.level) < ADDED_SHARDS;
+    if predates_added_shards {
+        assert!(refusal(&mixed, 0, &add).contains("LEVEL_TOO_LOW"));
+    }
 
     mixed.replace("node1", &current()).await;
     traffic.wait_for_more(20).await;
-    mixed.cluster.run("alice", 0, &["cluster", "upgrade"]);
     let links = || metric(&mixed.cluster.ready.nodes[0].metrics, "hansard_node_links");
     eventually("both routers are linked", || links() == 2).await;
-    let refused = refusal(&mixed, 0, &add);
-    assert!(refused.contains("UPGRADE_WAITS") && refused.contains("router2"), "{refused}");
+    let waits_for_router2 = |args: &[&str]| {
+        let refused = refusal(&mixed, 0, args);
+        assert!(
+            refused.contains("UPGRADE_WAITS") && refused.contains("router2") && !refused.contains("router1"),
+            "{refused}"
+        );
+    };
+    waits_for_router2(&["cluster", "upgrade"]);
+    mixed.cluster.run("alice", 0, &["cluster", "upgrade", "--force"]);
+    if predates_added_shards {
+        waits_for_router2(&add);
+    }
 
     mixed.replace("router2", &current()).await;
     mixed.cluster.run("alice", 0, &add);
@@ -197,8 +253,66 @@ async fn an_upgraded_cluster_adds_shards_once_its_routers_are_upgraded() {
 
     mixed.replace("router2", &released).await;
     eventually("the router is ready", || ready(&mixed.cluster.ready.routers[1].metrics)).await;
-    let refused = refusal(&mixed, 1, &["send", &room, "misrouted"]);
-    assert!(refused.contains("ROUTER_TOO_OLD"), "{refused}");
+    let send = ["send", &room, "through an older router"];
+    if predates_added_shards {
+        let refused = refusal(&mixed, 1, &send);
+        assert!(refused.contains("ROUTER_TOO_OLD"), "{refused}");
+    } else {
+        mixed.cluster.run("alice", 1, &send);
+    }
+}
+
+// Promise rolling-upgrades: The feature level waits for the workers that it would stop, even between their runs.
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn level_waits_for_an_older_backup_job_and_witness() {
+    let Some(released) = std::env::var_os("RELEASED_HANSARD").map(PathBuf::from) else {
+        println!("SKIPPED: RELEASED_HANSARD is not set; see `make upgrade`");
+        return;
+    };
+    let mut cluster =
+        Cluster::start_with_command(Command::new(&released), &["--nodes", "1", "--routers", "1", "--shards", "1"]);
+    cluster.restart();
+    let mixed = Mixed { cluster, replaced: Vec::new() };
+    let (cluster, folder) = (&mixed.cluster, tempfile::tempdir().unwrap());
+    let run_jobs = |program: &Path| {
+        ["backup create --store backup", "worker witness --once --folder witness"].map(|job| {
+            let mut command = Command::new(program);
+            command
+                .current_dir(&folder)
+                .args(job.split(' '))
+                .arg("--config")
+                .arg(cluster.data().join("dev/worker.toml"));
+            let output = command.output().unwrap();
+            if output.status.success() { Ok(()) } else { Err(String::from_utf8(output.stderr).unwrap()) }
+        })
+    };
+    let names_jobs = |text: &str| ["a backup job at 127.0.0.1", "a witness"].map(|job| text.contains(job));
+    let status = |who| cluster.run(who, 0, &["cluster", "status"]);
+    assert_eq!(run_jobs(&current()), [Ok(()), Ok(())]);
+    assert_eq!(names_jobs(&status("alice")), [false, false]);
+
+    assert_eq!(run_jobs(&released), [Ok(()), Ok(())]);
+    eventually("the jobs have disconnected", || !status("alice").contains("(connected)")).await;
+    assert_eq!(names_jobs(&status("alice")), [true, true]);
+    assert_eq!(names_jobs(&status("bob")), [false, false], "only operators see addresses");
+    let refused = client(cluster, "alice").await.upgrade_cluster().await.expect_err("the jobs may run again");
+    assert_eq!((refused.reason(), names_jobs(&refused.to_string())), (Some("UPGRADE_WAITS"), [true, true]));
+
+    let follow = FollowRecordRequest { shard: bytes(ShardId::META), ..Default::default() };
+    let mut feed = mixed.older_worker(0).await.follow_record(follow).await.unwrap().into_inner();
+    cluster.run("alice", 0, &["cluster", "upgrade", "--force"]);
+    let refusal = async {
+        loop {
+            if let Err(status) = feed.message().await.map(|page| page.expect("the feed ends with an error")) {
+                return status.message().to_owned();
+            }
+        }
+    };
+    let refusal = tokio::time::timeout(TEST_TIMEOUT, refusal).await.expect("an open feed is refused too");
+    for error in run_jobs(&released).map(Result::unwrap_err).into_iter().chain([refusal]) {
+        assert!(error.contains("upgrade the worker"), "{error}");
+    }
+    assert_eq!(run_jobs(&current()), [Ok(()), Ok(())]);
 }
 
 // Promise rolling-upgrades.
@@ -213,15 +327,30 @@ async fn a_cluster_with_offices_is_upgraded_and_rolled_back_under_load() {
     let cluster =
         Cluster::start_with_command(Command::new(&released), &["--offices", "--no-search", "--no-files", "--no-push"]);
     let mut mixed = Mixed { cluster, replaced: Vec::new() };
-    let traffic = Traffic::start(&mixed.cluster, 4).await;
+    let level = mixed.status().await.level;
+    let traffic = Traffic::start(&mixed.cluster, 2).await;
+    let confined: &[&str] = if u64::from(level) < ADDED_SHARDS { &[] } else { &["boston", "denver"] };
+    if !confined.is_empty() {
+        mixed.cluster.add_shards("operator1", 1, &["--confined", &confined.join(",")]);
+    }
+    let create = async |_: &_, name: &str| {
+        let created = mixed.cluster.run("alice", 0, &["room", "create", name, "--output", "json"]);
+        let room: serde_json::Value = serde_json::from_str(&created).unwrap();
+        assert_eq!(room["confined"].as_array().map_or(0, Vec::len), confined.len(), "{room}");
+        room["id"].as_str().unwrap().to_owned()
+    };
+    let confined_traffic = Traffic::start_with(&mixed.cluster, 2, create).await;
     let all = ["router1", "node1", "node2", "node3", "router3", "node4", "node5", "node6", "router2"];
-    mixed.roll_out(all, &current(), &traffic).await;
-    mixed.roll_out(all, &released, &traffic).await;
-    assert_eq!(mixed.status().await.level, 3);
-    mixed.roll_out(all, &current(), &traffic).await;
-    client(&mixed.cluster, "operator1").await.upgrade_cluster().await.expect("all nodes can serve the next level");
-    traffic.wait_for_more(20).await;
+    for program in [current(), released, current()] {
+        mixed.roll_out(all, &program, &traffic).await;
+        confined_traffic.wait_for_more(5).await;
+        assert_eq!(mixed.status().await.level, level);
+    }
+    mixed.raise_level("operator1").await;
+    tokio::join!(traffic.wait_for_more(20), confined_traffic.wait_for_more(20));
     let status = mixed.status().await;
-    assert_eq!((status.level, status.offices.len()), (4, 3));
+    assert_eq!(status.offices.len(), 3);
+    assert_eq!(status.shards.last().expect("a shard").confined, confined);
     assert!(traffic.finish().await.acked >= 200);
+    confined_traffic.finish().await;
 }

@@ -51,13 +51,21 @@ pub struct Outcome {
 impl Traffic {
     /// Starts one sender in each of `rooms` rooms. They run until [`Traffic::finish`].
     pub async fn start(cluster: &Cluster, rooms: usize) -> Traffic {
+        let create = async |alice: &Client, name: &str| {
+            alice.create_room(name, "", Visibility::Private).await.expect("a room").id
+        };
+        Traffic::start_with(cluster, rooms, create).await
+    }
+
+    /// Like [`Traffic::start`]. `create` creates a room of Alice with the given name, and returns its id.
+    pub async fn start_with(cluster: &Cluster, rooms: usize, create: impl AsyncFn(&Client, &str) -> String) -> Traffic {
         let reader = client(cluster, "bob").await;
         let bob = reader.person();
         let (stop, acked) = (Arc::new(AtomicBool::new(false)), Arc::new(AtomicU64::new(0)));
         let (mut senders, mut followers) = (Vec::new(), Vec::new());
         for n in 0..rooms {
             let alice = client(cluster, "alice").await;
-            let room = alice.create_room(&format!("load {n}"), "", Visibility::Private).await.expect("a room").id;
+            let room = create(&alice, &format!("load {n}")).await;
             alice.invite(&room, &bob, hansard_client::v1::Role::Member).await.expect("invited");
             let mut follow = reader.follow(&room, Start::After(2)).expect("followed");
             followers.push(tokio::spawn(async move {

@@ -47,12 +47,14 @@ fn worker(cluster: &Cluster, name: &str) -> Command {
     command
 }
 
-/// Lists the shards as a worker of release 0.3 does, and returns the refusal.
+/// Lists the shards as a worker that does not support added shards, and returns the refusal.
 async fn refusal_of_older_worker(cluster: &Cluster) -> tonic::Status {
     let file = |name: &str| cluster.data().join("dev").join(name);
     let tls = Tls::load(&TlsPaths::mutual(file("worker.pem"), file("worker.key"), file("ca.pem"))).unwrap();
     let channel = channel(Arc::new(TcpTransport), &cluster.ready.nodes[0].rpc, Some(tls), Role::Node).unwrap();
-    RecordServiceClient::new(channel).list_replicas(ListReplicasRequest::default()).await.unwrap_err()
+    let mut request = tonic::Request::new(ListReplicasRequest::default());
+    request.metadata_mut().insert(hansard_proto::levels::NEWEST_LEVEL, hansard_domain::level::NEWEST.into());
+    RecordServiceClient::new(channel).list_replicas(request).await.unwrap_err()
 }
 
 /// Returns the texts on all pages of a search, and whether any page was incomplete.

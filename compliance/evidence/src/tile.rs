@@ -1,6 +1,5 @@
 //! Tiles and entry bundles: <https://c2sp.org/tlog-tiles>.
 
-use hansard_domain::Header;
 use hansard_domain::envelope::Commitment;
 
 /// The number of hashes in a full tile, and of entries in a full bundle.
@@ -60,11 +59,10 @@ pub fn new_tiles(old: u64, size: u64) -> Vec<Tile> {
 }
 
 /// Appends an entry to a bundle. The entry reveals only opaque ids, times and hashes.
-pub fn push_entry(bundle: &mut Vec<u8>, header: &Header, commitment: &Commitment) {
-    let header = header.encode();
+pub fn push_entry(bundle: &mut Vec<u8>, header: &[u8], commitment: &Commitment) {
     let len = u16::try_from(header.len() + commitment.0.len()).expect("headers are short");
     bundle.extend_from_slice(&len.to_be_bytes());
-    bundle.extend_from_slice(&header);
+    bundle.extend_from_slice(header);
     bundle.extend_from_slice(&commitment.0);
 }
 

@@ -12,6 +12,7 @@ use crate::base::wire::{CodecError, Reader, Write};
 use crate::crypto::envelope::{Body, Commitment, commit_all};
 use crate::crypto::hash::sha256_all;
 use crate::crypto::tree::{Hash, LEAF, leaf_hash};
+use crate::level::NEWEST;
 use crate::model::room::{Role, Visibility};
 use crate::rules::rule_id::RuleId;
 
@@ -178,7 +179,7 @@ impl Header {
     pub fn decode(bytes: &[u8]) -> Result<Self, CodecError> {
         let mut r = Reader::new(bytes, "record header");
         r.version(VERSION)?;
-        let kind = Kind::from_number(r.u16()?).ok_or(r.malformed())?;
+        let kind = Kind::from_number(r.u16()?).ok_or_else(|| unknown_kind(bytes))?;
         let presence = r.u16()?;
         if presence >= 1 << 10 {
             return Err(r.malformed());
@@ -222,6 +223,33 @@ impl Header {
         }
         r.end()?;
         Ok(header)
+    }
+}
+
+/// The fields that can be read from a header of any kind.
+pub(crate) struct HeaderPrefix {
+    pub(crate) shard: ShardId,
+    pub(crate) index: u64,
+    pub(crate) level: u64,
+}
+
+impl HeaderPrefix {
+    pub(crate) fn decode(bytes: &[u8]) -> Result<Self, CodecError> {
+        let mut r = Reader::new(bytes, "record header");
+        r.version(VERSION)?;
+        let _kind_and_presence = r.take(2 + 2)?;
+        let (shard, index) = (ShardId::from_bytes(r.array()?), r.u64()?);
+        let _time_actor_and_request = r.take(8 + 16 + 16)?;
+        Ok(Self { shard, index, level: r.u64()? })
+    }
+}
+
+/// An unknown kind is damage only at a level whose kinds this release knows.
+#[cold]
+fn unknown_kind(header: &[u8]) -> CodecError {
+    match HeaderPrefix::decode(header) {
+        Ok(HeaderPrefix { level, .. }) if level > NEWEST => CodecError::Level { what: "entry", found: level },
+        _ => CodecError::Malformed("record header"),
     }
 }
 

@@ -6,7 +6,7 @@ use bytes::Bytes;
 
 use crate::audit_log::event::{ContentState, EventRow};
 use crate::audit_log::head::Head;
-use crate::audit_log::record::Header;
+use crate::audit_log::record::{Header, HeaderPrefix, entry_hash};
 use crate::audit_log::record_block::{Recorded, decode_record};
 use crate::base::ids::{RoomId, ShardId};
 use crate::base::wire::{CodecError, Reader, Write};
@@ -70,19 +70,57 @@ impl RecordEntry {
 
     /// Decodes the output of `encode`. The content shares the `bytes` buffer.
     pub fn decode(bytes: &Bytes) -> Result<Self, CodecError> {
+        OpaqueEntry::decode(bytes)?.interpret()
+    }
+}
+
+/// A [`RecordEntry`] whose header is still encoded. It can be hashed and copied even if a later release added its kind.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub struct OpaqueEntry {
+    pub shard: ShardId,
+    pub index: u64,
+    /// The header's canonical encoding.
+    pub header: Bytes,
+    pub body: Body,
+    state: ContentState,
+    changed_by: u64,
+}
+
+impl OpaqueEntry {
+    pub fn leaf_hash(&self) -> Hash {
+        entry_hash(&self.header, &self.body.commitment())
+    }
+
+    /// Decodes the header.
+    pub fn interpret(self) -> Result<RecordEntry, CodecError> {
+        let Self { header, state, changed_by, body, .. } = self;
+        Ok(RecordEntry { header: Header::decode(&header)?, state, changed_by, body })
+    }
+
+    /// Like [`OpaqueEntry::interpret`], but returns `None` if the kind belongs to a later feature level.
+    pub fn interpret_known(self) -> Result<Option<RecordEntry>, CodecError> {
+        match self.interpret() {
+            Err(CodecError::Level { .. }) => Ok(None),
+            entry => entry.map(Some),
+        }
+    }
+
+    /// Decodes the output of [`RecordEntry::encode`].
+    pub fn decode(bytes: &Bytes) -> Result<Self, CodecError> {
         let mut r = Reader::sharing(bytes, "audit log entry");
         r.version(VERSION)?;
         let state = ContentState::from_number(r.u8()?).ok_or(r.malformed())?;
         let changed_by = r.varint()?;
         let len = r.count(MAX_LEAF_BYTES)?;
-        let header = Header::decode(r.take(len)?)?;
+        let header = bytes.slice_ref(r.take(len)?);
+        let HeaderPrefix { shard, index, .. } = HeaderPrefix::decode(&header)?;
         let body = match r.u8()? {
             0 => Body::Kept { salt: Salt(r.array()?), content: Envelope::decode_bounded(&mut r, MAX_META_BYTES)? },
             1 => Body::Erased(Commitment(r.array()?)),
             _ => return Err(r.malformed()),
         };
         r.end()?;
-        Ok(Self { header, state, changed_by, body })
+        Ok(Self { shard, index, header, body, state, changed_by })
     }
 }
 

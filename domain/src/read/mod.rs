@@ -71,7 +71,7 @@ pub use unread_summary::{UnreadRoom, UnreadSummary, unread_summary};
 
 pub use crate::lookup::leaf::{self, Leaf, leaf};
 pub use crate::lookup::listing::Listing;
-pub use crate::lookup::record::{self, RecordEntry, cursors, record, record_root, record_size};
+pub use crate::lookup::record::{self, OpaqueEntry, RecordEntry, cursors, record, record_root, record_size};
 pub use crate::model::time_index::is_time_index_complete;
 
 use crate::audit_log::head::Head;

@@ -2,7 +2,8 @@
 
 use std::{error::Error, time::Duration};
 
-use hansard_domain::{ClusterId, ShardId, level::FIRST};
+use futures_util::future::join_all;
+use hansard_domain::{ClusterId, ShardId, level::FIRST, meta::MetaView};
 use hansard_proto::cluster::v1 as wire;
 
 use super::{decision::Greeting, key_check};
@@ -82,6 +83,14 @@ fn cause(status: &tonic::Status) -> String {
     // The error for an expired certificate ends with the current time. Strip the time, or the reason would change every
     // second.
     text.split(": verification time").next().unwrap_or_default().to_owned()
+}
+
+/// Asks the reachable nodes again for their levels and their older routers and workers. A node that does not respond
+/// keeps its last report.
+pub(crate) async fn refresh_levels(node: &ClusterMember, view: &MetaView) {
+    let others = view.nodes.keys().filter(|id| **id != node.local.id && node.reachable(**id));
+    let others: Vec<NodeInfo> = others.filter_map(|id| node.lookup(*id)).collect();
+    join_all(others.iter().map(|other| greet(node, &other.address))).await;
 }
 
 /// Returns the initial feature level for a new cluster of these nodes.

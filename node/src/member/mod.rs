@@ -5,6 +5,7 @@ mod connectivity;
 pub(crate) mod disk_health;
 mod disk_pressure;
 pub(crate) mod leader_contact;
+pub(crate) mod older_programs;
 mod peer_clients;
 mod registry;
 mod reports;
@@ -37,7 +38,8 @@ use crate::{
     sync::Mutex,
 };
 
-/// This node's identity, its replicas, and its view of the other nodes. It knows nothing of routers and workers.
+/// This node's identity, its replicas, and its view of the other nodes. Of routers and workers, it knows only
+/// which ones delay the feature level.
 pub(crate) struct ClusterMember {
     pub(crate) config: NodeConfig,
     pub(crate) seams: Seams,
@@ -50,6 +52,7 @@ pub(crate) struct ClusterMember {
     pub(crate) peer_clients: PeerClients,
     /// The transport used by `peers` and `peer_clients`, which routes around failed links.
     pub(crate) relays: Arc<Relayed>,
+    pub(crate) older_programs: older_programs::OlderPrograms,
     pub(crate) binding: Binding,
     pub(crate) registry: NodeRegistry,
     pub(crate) disk_pressure: DiskPressure,

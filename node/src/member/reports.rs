@@ -32,12 +32,18 @@ pub(crate) struct LevelSupport {
     pub(crate) newest: u64,
     /// The node's uptime at the time of the report.
     pub(crate) uptime: Duration,
+    pub(crate) older_programs: Vec<wire::OlderProgram>,
 }
 
 impl LevelSupport {
     pub(crate) fn read(release: String, levels: Option<wire::Levels>) -> LevelSupport {
-        let wire::Levels { newest, up_s, .. } = levels.unwrap_or_default();
-        LevelSupport { release, newest: u64::from(newest).max(FIRST), uptime: Duration::from_secs(up_s) }
+        let wire::Levels { newest, up_s, older_programs, .. } = levels.unwrap_or_default();
+        LevelSupport {
+            release,
+            newest: u64::from(newest).max(FIRST),
+            uptime: Duration::from_secs(up_s),
+            older_programs,
+        }
     }
 }
 

@@ -16,8 +16,8 @@ use tokio::{
 use tokio_stream::wrappers::ReceiverStream;
 use tonic::{Request, Response, Status};
 
-use super::{handshake, params::shard_id, replicas, residency};
-use crate::{backup_barrier, raft::blocking::blocking, state::Node};
+use super::{caller_levels, handshake, params::shard_id, replicas, residency};
+use crate::{backup_barrier, member::older_programs::ProgramRole, raft::blocking::blocking, state::Node};
 
 const READ_AHEAD_CHUNKS: usize = 4;
 
@@ -51,7 +51,9 @@ impl Backup {
 
     /// Admits only callers with a worker certificate, which may read everything.
     fn admit<T>(&self, request: &Request<T>) -> Result<(), Status> {
-        Ok(handshake::worker(request.extensions(), &self.node)?)
+        handshake::worker(request.extensions(), &self.node)?;
+        caller_levels::note_worker(&self.node, request, ProgramRole::Backup);
+        Ok(())
     }
 }
 

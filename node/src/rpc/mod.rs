@@ -8,6 +8,7 @@ mod audit_log;
 mod backup;
 mod bounds;
 mod caller;
+mod caller_levels;
 mod edge;
 mod follower_reads;
 mod handshake;

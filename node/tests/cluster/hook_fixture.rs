@@ -197,7 +197,8 @@ impl Fixture {
         let (mut client, shard) = (self.client.clone(), bytes(self.shard));
         let cursors = client.read_cursors(wire::ReadCursorsRequest { shard: shard.clone() }).await.unwrap();
         let size = cursors.into_inner().entries;
-        let follow = wire::FollowRecordRequest { shard, ..Default::default() };
+        let mut follow = tonic::Request::new(wire::FollowRecordRequest { shard, ..Default::default() });
+        follow.metadata_mut().insert(hansard_proto::levels::NEWEST_LEVEL, hansard_domain::level::NEWEST.into());
         let (mut feed, mut entries) = (client.follow_record(follow).await.unwrap().into_inner(), Vec::new());
         while (entries.len() as u64) < size {
             let page = feed.message().await.unwrap().expect("the feed stays open");

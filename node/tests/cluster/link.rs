@@ -74,6 +74,7 @@ impl Link {
             requests_revocations: router == SELECTIVE,
             declares_interest: router == SELECTIVE,
             knows_added_shards: true,
+            newest_level: hansard_domain::level::NEWEST,
         };
         requests.send(LinkRequest { hello: Some(hello), ..LinkRequest::default() }).await.unwrap();
         let mut client = EdgeServiceClient::new(channel).max_decoding_message_size(4 << 20);

@@ -1,6 +1,7 @@
 //! Removes the operator-only parts from the cluster's status.
 
 use crate::cluster::v1::Status;
+use crate::levels::OLDER_PROGRAMS;
 
 impl Status {
     /// Returns the status without node addresses, free disk space and shard progress. A shard's progress would reveal
@@ -19,6 +20,9 @@ impl Status {
         }
         self.shard_advice.clear();
         self.older_peers.clear();
+        if let Some(start) = self.upgrade_waits_for.find(OLDER_PROGRAMS) {
+            self.upgrade_waits_for.truncate(start + OLDER_PROGRAMS.len());
+        }
         self
     }
 }

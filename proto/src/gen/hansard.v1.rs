@@ -26443,6 +26443,9 @@ pub struct UpgradeClusterRequest {
     /// The idempotency key. Reuse it for every retry.
     #[prost(string, tag = "1")]
     pub request_id: ::prost::alloc::string::String,
+    /// Raises the level even if routers or workers of earlier releases are in use. Those workers then stop.
+    #[prost(bool, tag = "2")]
+    pub force: bool,
 }
 impl ::prost::Name for UpgradeClusterRequest {
     const NAME: &'static str = "UpgradeClusterRequest";

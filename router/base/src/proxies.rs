@@ -69,7 +69,14 @@ mod tests {
             headers.append("x-forwarded-for", HeaderValue::from_bytes(line.as_bytes()).unwrap());
         }
         let (address, admittance) = (peer.to_owned(), Default::default());
-        let peer = PeerInfo { role: None, office: None, encrypted: false, address, admittance };
+        let peer = PeerInfo {
+            role: None,
+            office: None,
+            encrypted: false,
+            address,
+            admittance,
+            connection: Default::default(),
+        };
         TrustedProxies::parse(&trusted).unwrap().client(&peer, &headers).host()
     }
 

@@ -195,7 +195,8 @@ impl Serve for v1::SetOfficeRequest {
 
 impl Serve for v1::UpgradeClusterRequest {
     async fn serve(self, cx: &Cx<'_>) -> Result<Self::Response, Fault> {
-        match operate(cx, &self.request_id, || Ok(Command::Upgrade(true))).await {
+        let command = if self.force { Command::ForceUpgrade(true) } else { Command::Upgrade(true) };
+        match operate(cx, &self.request_id, || Ok(command)).await {
             // An older node decodes a command that it does not know as an empty one.
             Err(Fault::Node(status)) if errors::reason_of(&status).as_deref() == Some(reason::INVALID_ARGUMENT) => {
                 let text = "the node that leads meta runs an earlier release: upgrade it first";

@@ -13,10 +13,10 @@ use hansard_proto::cluster::v1 as wire;
 use hansard_proto::cluster::v1::backup_service_client::BackupServiceClient;
 use hansard_proto::convert::bytes;
 use tokio::time::Instant;
-use tonic::transport::Channel;
 use tonic::{Code, Streaming};
 
 use crate::error::RecordError;
+use crate::levels::Channel;
 use crate::link::{MAX_MESSAGE_BYTES, RESPONSE_TIMEOUT, RETRY_DELAY, Record, is_retryable, refused};
 use crate::locations::ShardLocations;
 

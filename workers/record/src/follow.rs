@@ -3,8 +3,8 @@
 use std::ops::Range;
 use std::time::Duration;
 
-use hansard_domain::ShardId;
-use hansard_domain::read::RecordEntry;
+use hansard_domain::read::{OpaqueEntry, RecordEntry};
+use hansard_domain::{CodecError, ShardId};
 use hansard_proto::cluster::v1 as wire;
 use tonic::Streaming;
 
@@ -31,7 +31,7 @@ pub struct Follow {
 pub struct Entries {
     follow: Follow,
     remaining: Range<u64>,
-    batch: std::vec::IntoIter<RecordEntry>,
+    batch: std::vec::IntoIter<OpaqueEntry>,
 }
 
 impl Record {
@@ -55,14 +55,20 @@ impl Record {
 impl Entries {
     /// Waits for the next entry. Returns `None` at the end of the range.
     pub async fn next(&mut self) -> Result<Option<RecordEntry>, RecordError> {
-        if self.remaining.is_empty() {
-            return Ok(None);
+        while !self.remaining.is_empty() {
+            let Some(entry) = self.batch.next() else {
+                self.batch = self.follow.next_opaque().await?.into_iter();
+                continue;
+            };
+            self.remaining.start += 1;
+            let (shard, index) = (entry.shard, entry.index);
+            let entry =
+                if self.follow.record.shared.any_kind { entry.interpret_known() } else { entry.interpret().map(Some) };
+            if let Some(entry) = entry.map_err(|error| RecordError::Broken { shard, index, why: error.to_string() })? {
+                return Ok(Some(entry));
+            }
         }
-        if self.batch.as_slice().is_empty() {
-            self.batch = self.follow.next().await?.into_iter();
-        }
-        self.remaining.start += 1;
-        Ok(self.batch.next())
+        Ok(None)
     }
 }
 
@@ -83,6 +89,15 @@ impl Follow {
 
     /// Like [`Follow::next`], but also returns an empty list for each second without new entries.
     pub async fn next_or_heartbeat(&mut self) -> Result<Vec<RecordEntry>, RecordError> {
+        self.receive(OpaqueEntry::interpret).await
+    }
+
+    /// Like [`Follow::next_or_heartbeat`], but also accepts the entry kinds of later releases.
+    pub async fn next_opaque(&mut self) -> Result<Vec<OpaqueEntry>, RecordError> {
+        self.receive(Ok).await
+    }
+
+    async fn receive<T>(&mut self, convert: fn(OpaqueEntry) -> Result<T, CodecError>) -> Result<Vec<T>, RecordError> {
         loop {
             if let Some(term) = self.record.shared.failover_term(self.shard)
                 && *self.failover_term.get_or_insert(term) != term
@@ -107,11 +122,11 @@ impl Follow {
             let broken = |index, why: String| RecordError::Broken { shard: self.shard, index, why };
             let mut entries = Vec::with_capacity(response.entries.len());
             for (bytes, index) in response.entries.iter().zip(self.next..) {
-                let entry = RecordEntry::decode(bytes).map_err(|error| broken(index, error.to_string()))?;
-                if (entry.header.shard, entry.header.index) != (self.shard, index) {
-                    return Err(broken(index, format!("received entry {} instead", entry.header.index)));
+                let entry = OpaqueEntry::decode(bytes).map_err(|error| broken(index, error.to_string()))?;
+                if (entry.shard, entry.index) != (self.shard, index) {
+                    return Err(broken(index, format!("received entry {} instead", entry.index)));
                 }
-                entries.push(entry);
+                entries.push(convert(entry).map_err(|error| broken(index, error.to_string()))?);
             }
             self.next += entries.len() as u64;
             return Ok(entries);
@@ -152,5 +167,72 @@ impl Follow {
             _ => self.failures += 1,
         }
         Ok(())
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::sync::Arc;
+
+    use futures_util::FutureExt;
+    use hansard_domain::level::NEWEST;
+    use hansard_domain::tree::leaf_hash;
+    use hansard_domain::{Header, Kind, PersonId, RequestId};
+    use hansard_runtime::net::TcpTransport;
+
+    use super::*;
+    use crate::RecordConfig;
+
+    const UNKNOWN_KIND: u16 = u16::MAX;
+    const COMMITMENT: [u8; 32] = [7; 32];
+
+    fn header(index: u64, kind: u16, level: u64) -> Vec<u8> {
+        let header =
+            Header::new(ShardId::META, index, 1, Kind::Erased, PersonId::SYSTEM, RequestId::from_bytes([1; 16]));
+        let mut bytes = Header { level, ..header }.encode();
+        bytes[1..3].copy_from_slice(&kind.to_be_bytes());
+        bytes
+    }
+
+    /// Decodes an entry without content, as a node sends it.
+    fn received(header: &[u8]) -> OpaqueEntry {
+        OpaqueEntry::decode(&[&[1, 0, 0, header.len() as u8], header, &[1], &COMMITMENT].concat().into()).unwrap()
+    }
+
+    /// Reads an erasure between two entries of an unknown kind, and returns the indexes that the reader gets.
+    fn read(prepare: fn(Record) -> Record, level: u64) -> Result<Vec<u64>, RecordError> {
+        let config = RecordConfig { nodes: Vec::new(), site: String::new(), tls: None, retry_timeout: Duration::ZERO };
+        let mut entries = prepare(Record::new(config, Arc::new(TcpTransport))?).entries(ShardId::META, 0..3);
+        let kinds = (0..).zip([UNKNOWN_KIND, Kind::Erased.number(), UNKNOWN_KIND]);
+        entries.batch =
+            kinds.map(|(index, kind)| received(&header(index, kind, level))).collect::<Vec<_>>().into_iter();
+        let mut indexes = Vec::new();
+        while let Some(entry) = entries.next().now_or_never().expect("the batch covers the range")? {
+            indexes.push(entry.header.index);
+        }
+        Ok(indexes)
+    }
+
+    #[test]
+    fn kind_of_a_later_level_is_skipped_only_on_request() {
+        assert_eq!(read(Record::for_any_kind, NEWEST + 1).unwrap(), [1]);
+        let error = read(|record| record, NEWEST + 1).unwrap_err().to_string();
+        assert!(error.contains("start a newer release"), "{error}");
+    }
+
+    #[test]
+    fn unknown_kind_of_a_known_level_is_malformed() {
+        let error = read(Record::for_any_kind, NEWEST).unwrap_err().to_string();
+        assert!(error.contains("malformed"), "{error}");
+    }
+
+    #[test]
+    fn entry_of_an_unknown_kind_keeps_its_position_and_hash() {
+        let header = header(9, UNKNOWN_KIND, NEWEST + 1);
+        let entry = received(&header);
+        assert_eq!(
+            (entry.shard, entry.index, entry.leaf_hash()),
+            (ShardId::META, 9, leaf_hash(&[&header, &COMMITMENT]))
+        );
     }
 }

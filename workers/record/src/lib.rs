@@ -10,6 +10,7 @@ mod files;
 mod follow;
 mod held_messages;
 mod hooks;
+mod levels;
 mod link;
 mod locations;
 mod parts;

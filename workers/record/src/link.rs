@@ -10,10 +10,10 @@ use hansard_proto::cluster::v1 as wire;
 use hansard_proto::cluster::v1::record_service_client::RecordServiceClient;
 use hansard_runtime::net::{Role, Tls, TlsPaths, Transport, channel};
 use tokio::time::Instant;
-use tonic::transport::Channel;
 use tonic::{Code, Status};
 
 use crate::error::RecordError;
+use crate::levels::{Channel, DeclareLevels};
 use crate::locations::{ShardInfo, ShardLocations};
 use crate::relays::WorkerTransport;
 
@@ -78,6 +78,8 @@ pub(crate) struct Shared {
     pub(crate) config: RecordConfig,
     transport: Arc<WorkerTransport>,
     tls: Option<Arc<Tls>>,
+    /// See [`Record::for_any_kind`].
+    pub(crate) any_kind: bool,
     state: Mutex<State>,
 }
 
@@ -98,7 +100,7 @@ impl Record {
         config.tls.as_ref().map(|tls| tls.check_site(&config.site)).transpose()?;
         let transport = WorkerTransport::new(transport, tls.clone());
         Ok(Self {
-            shared: Arc::new(Shared { config, transport, tls, state: Mutex::default() }),
+            shared: Arc::new(Shared { config, transport, tls, any_kind: false, state: Mutex::default() }),
             without_content: false,
         })
     }
@@ -108,6 +110,16 @@ impl Record {
     #[must_use]
     pub fn without_content(&self) -> Self {
         Self { without_content: true, ..self.clone() }
+    }
+
+    /// Returns a client, with its own connections, for a worker that can do without the entry kinds of later releases.
+    /// Such a worker does not delay a new feature level. [`Record::entries`] skips those kinds. To follow a shard, use
+    /// [`Follow::next_opaque`](crate::Follow::next_opaque).
+    #[must_use]
+    pub fn for_any_kind(self) -> Self {
+        let Shared { config, transport, tls, .. } = &*self.shared;
+        let (config, transport, tls) = (config.clone(), transport.clone(), tls.clone());
+        Self { shared: Arc::new(Shared { config, transport, tls, any_kind: true, state: Mutex::default() }), ..self }
     }
 
     pub fn retry_timeout(&self) -> Duration {
@@ -295,7 +307,8 @@ impl Shared {
 
     /// Creates a channel to a node, which connects on first use.
     pub(crate) fn channel(&self, address: &str) -> Result<Channel, RecordError> {
-        Ok(channel(self.transport.clone(), address, self.tls.clone(), Role::Node)?)
+        let channel = channel(self.transport.clone(), address, self.tls.clone(), Role::Node)?;
+        Ok(Channel::new(channel, DeclareLevels { any_kind: self.any_kind }))
     }
 
     /// Creates a client with its own connection.

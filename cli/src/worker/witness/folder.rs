@@ -3,7 +3,7 @@
 use anyhow::{Context, Result};
 use bytes::Bytes;
 use hansard_domain::ShardId;
-use hansard_domain::record::leaf_hashes;
+use hansard_domain::read::OpaqueEntry;
 use hansard_domain::tree::Hash;
 use hansard_evidence::{History, Origin, Tile, new_tiles, push_entry};
 use hansard_objects::{Credentials, Location, Objects, ObjectsError};
@@ -71,10 +71,10 @@ fn prefix_of(origin: &Origin) -> String {
 async fn entries(record: &Record, shard: ShardId, first: u64, leaves: &[Hash]) -> Result<Vec<u8>> {
     let (mut follow, mut bundle, mut rest) = (record.follow(shard, first), Vec::new(), leaves);
     while !rest.is_empty() {
-        let mut entries = follow.next().await?;
+        let mut entries = follow.next_opaque().await?;
         entries.truncate(rest.len());
         let (now, later) = rest.split_at(entries.len());
-        if leaf_hashes(entries.iter().map(|entry| (entry.header, &entry.body))) != now {
+        if entries.iter().map(OpaqueEntry::leaf_hash).ne(now.iter().copied()) {
             let message = format!("shard {shard}, entries from {first} onwards: the entries do not match their hashes");
             return Err(Failure::refused(message).into());
         }

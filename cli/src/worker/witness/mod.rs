@@ -64,7 +64,8 @@ pub(super) async fn run(args: WitnessArgs) -> Result<Exit> {
         }
     };
     // A witness stores no content, so it also covers shards that are confined to other sites.
-    let mut witness = Witness { destination, record: record.without_content(), behind: BTreeMap::new(), vouched: None };
+    let record = record.for_any_kind().without_content();
+    let mut witness = Witness { destination, record, behind: BTreeMap::new(), vouched: None };
     let every = Duration::from_secs(args.every.unwrap_or(every));
     let mut stalls = StallDetector::new(if args.once { Duration::ZERO } else { witness.record.retry_timeout() });
     let work = async {

@@ -24,8 +24,13 @@ use tokio::time::Instant;
 use tokio_stream::wrappers::ReceiverStream;
 use tonic::{Code, Request, Response, Status, Streaming};
 
-use super::{handshake, params::shard_id, redirect, replicas, residency};
-use crate::{shard::Replica, state::Node, ticks::TICK};
+use super::{
+    caller_levels::{self, WorkerLevel},
+    handshake,
+    params::shard_id,
+    redirect, replicas, residency,
+};
+use crate::{member::older_programs::ProgramRole, shard::Replica, state::Node, ticks::TICK};
 
 /// The interval between heartbeats on a worker's idle feed.
 const HEARTBEAT: Duration = Duration::from_secs(1);
@@ -47,7 +52,9 @@ type Feed = Pin<Box<dyn Stream<Item = Result<wire::FollowRecordResponse, Status>
 impl Record {
     /// Admits only callers with a worker certificate.
     fn admit<T>(&self, request: &Request<T>) -> Result<(), Status> {
-        Ok(handshake::worker(request.extensions(), &self.0)?)
+        handshake::worker(request.extensions(), &self.0)?;
+        caller_levels::note_worker(&self.0, request, ProgramRole::Worker);
+        Ok(())
     }
 
     /// Admits only workers that may read the content of `shard`.
@@ -67,6 +74,7 @@ impl RecordService for Record {
         request: Request<wire::ListReplicasRequest>,
     ) -> Result<Response<wire::ListReplicasResponse>, Status> {
         self.admit(&request)?;
+        WorkerLevel::of(&request).admit(&self.0)?;
         placement::list(&self.0, &request).map(Response::new)
     }
 
@@ -78,10 +86,13 @@ impl RecordService for Record {
             Err(refusal) if params.without_content && refusal.code() == Code::PermissionDenied => false,
             admitted => admitted.map(|()| true)?,
         };
+        let supported = WorkerLevel::of(&request);
         let follower = Follower { node, shard, next: params.from, has_content, paused_until: None };
         live_replica(&self.0, follower.shard)?;
-        Ok(Response::new(Box::pin(stream::try_unfold(follower, |mut follower| async move {
+        Ok(Response::new(Box::pin(stream::try_unfold(follower, move |mut follower| async move {
             let entries = follower.next().await?;
+            // The level may have risen since the feed began.
+            supported.admit(&follower.node)?;
             Ok::<_, Status>(Some((wire::FollowRecordResponse { entries }, follower)))
         }))))
     }
@@ -277,6 +288,7 @@ impl RecordService for Record {
         request: Request<wire::ReadCheckpointRequest>,
     ) -> Result<Response<wire::ReadCheckpointResponse>, Status> {
         self.admit(&request)?;
+        caller_levels::note_worker(&self.0, &request, ProgramRole::Evidence);
         let shard = shard_id(&request.into_inner().shard)?;
         let replica = self.0.member.host.replica(shard);
         let leader = replica.as_ref().and_then(|replica| replica.leadership().borrow().leader).unwrap_or(0);

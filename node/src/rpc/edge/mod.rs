@@ -33,7 +33,7 @@ use tonic::{
 };
 use tower::service_fn;
 
-use super::handshake;
+use super::{caller_levels, handshake};
 use crate::{error::HandshakeError, outbox::Outbox, state::Node};
 
 const HELLO_TIMEOUT: Duration = Duration::from_secs(5);
@@ -91,7 +91,10 @@ fn link(node: &Arc<Node>, request: Request<Streaming<Bytes>>) -> Result<Response
     tokio::spawn(async move {
         if let Some(hello) = hello(&mut requests).await {
             match handshake::site(peer.as_ref(), &hello.site) {
-                Ok(()) => link::serve(&node, hello, requests, &outbox).await,
+                Ok(()) => {
+                    caller_levels::note_router(&node, &hello, peer.as_ref());
+                    link::serve(&node, hello, requests, &outbox).await;
+                }
                 Err(error) => tracing::warn!(%error, "refused a router link"),
             }
         }

@@ -35,6 +35,8 @@ pub struct PeerInfo {
     pub address: String,
     /// Used to mark the connection as admitted. Only public listeners require that.
     pub admittance: Admittance,
+    /// Shared by the connection and its requests. A weak reference shows whether any of them still exists.
+    pub connection: Arc<()>,
 }
 
 impl PeerInfo {
@@ -166,13 +168,21 @@ async fn accept_all(
         let Some(tls) = tls.clone() else {
             // Without a handshake, no peer can stall this loop. If the channel is full, further connections wait in the
             // backlog.
-            let info = PeerInfo { role: None, office: None, encrypted: false, address, admittance };
+            let info = PeerInfo {
+                role: None,
+                office: None,
+                encrypted: false,
+                address,
+                admittance,
+                connection: Arc::default(),
+            };
             if ready.send(PeerIo { io, info, admission_deadline }).await.is_err() {
                 return;
             }
             continue;
         };
-        let info = PeerInfo { role: None, office: None, encrypted: true, address, admittance };
+        let info =
+            PeerInfo { role: None, office: None, encrypted: true, address, admittance, connection: Arc::default() };
         let handshake =
             PendingHandshake { tls, io, info, admission_deadline, ready: ready.clone(), refused: refused.clone() };
         let turnstile = turnstile.clone();

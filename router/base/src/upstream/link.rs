@@ -6,6 +6,7 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use hansard_domain::ClusterId;
+use hansard_domain::level::NEWEST;
 use hansard_proto::cluster::v1::{LinkHello, LinkResponse, LinkWelcome};
 use hansard_proto::hot::BytesCodec;
 use hansard_runtime::net::{self, Role};
@@ -67,7 +68,8 @@ impl Upstream {
 
     async fn handshake(&self, address: &str, outgoing: Arc<Outgoing>) -> Result<OpenLink, LinkError> {
         let channel = net::channel(self.relays.clone(), address, self.tls.clone(), Role::Node)?;
-        let hello = LinkHello { protocol: PROTOCOL, knows_added_shards: true, ..self.hello.clone() };
+        let hello =
+            LinkHello { protocol: PROTOCOL, knows_added_shards: true, newest_level: NEWEST, ..self.hello.clone() };
         let opened = open(channel, Writer::new(hello, outgoing.clone()));
         let (welcome, stream) =
             tokio::time::timeout(WELCOME_TIMEOUT, opened).await.map_err(|_| LinkError::Silent)??;

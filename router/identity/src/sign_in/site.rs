@@ -139,6 +139,7 @@ mod tests {
 
     fn peer(encrypted: bool) -> PeerInfo {
         PeerInfo {
+            connection: Default::default(),
             role: None,
             office: None,
             encrypted,

@@ -22,6 +22,7 @@ use tonic::Code;
 
 use super::certificates::missing_offices_at;
 use crate::{
+    discovery::greeting,
     error::invalid,
     meta::{self, levels},
     office, placement,
@@ -111,9 +112,11 @@ pub(crate) async fn operate(
             let (shard, weight) = (shard_named(&view, &params.shard)?, shards::weight(Some(params.weight))?);
             MetaAction::Shards(ShardAction::SetWeight { shard, weight })
         }
-        Command::Upgrade(_) => {
+        command @ (Command::Upgrade(_) | Command::ForceUpgrade(_)) => {
+            let force = matches!(command, Command::ForceUpgrade(_));
+            greeting::refresh_levels(&node.member, &view).await;
             let upgrade_blocked = |message| status::new(Code::FailedPrecondition, reason::UPGRADE_WAITS, message);
-            let Some(level) = levels::immediate_target(&node.member, &view).map_err(upgrade_blocked)? else {
+            let Some(level) = levels::immediate_target(&node.member, &view, force).map_err(upgrade_blocked)? else {
                 return Ok(wire::Done::default());
             };
             let command = meta::command(&node.member, principal.person, request, MetaAction::RaiseLevel(level));
