@@ -1,13 +1,14 @@
 //! Cluster administration calls. All except the status call require the operator role.
 
 use hansard_proto::v1::{
-    Act, AddShardsRequest, AddShardsResponse, DecommissionNodeRequest, DecommissionNodeResponse,
-    GetClusterStatusRequest, GetClusterStatusResponse, JoinNodeRequest, JoinNodeResponse, ListUnreachedOfficesRequest,
-    ListUnreachedOfficesResponse, MeasureClusterRequest, MeasureClusterResponse, MoveReplicaRequest,
-    MoveReplicaResponse, Office, RebalanceShardRequest, RebalanceShardResponse, Rescue, RescueOfficeRequest,
-    RescueOfficeResponse, RevokeTokenRequest, RevokeTokenResponse, SetOfficeRequest, SetOfficeResponse,
-    SetShardWeightRequest, SetShardWeightResponse, TransferLeaderRequest, TransferLeaderResponse, UnreachedOffice,
-    UpgradeClusterRequest, UpgradeClusterResponse, revoke_token_request::Target,
+    Act, AddShardsRequest, AddShardsResponse, DeclareShardLostRequest, DeclareShardLostResponse,
+    DecommissionNodeRequest, DecommissionNodeResponse, GetClusterStatusRequest, GetClusterStatusResponse,
+    JoinNodeRequest, JoinNodeResponse, ListUnreachedOfficesRequest, ListUnreachedOfficesResponse, LostShard,
+    MeasureClusterRequest, MeasureClusterResponse, MoveReplicaRequest, MoveReplicaResponse, Office,
+    RebalanceShardRequest, RebalanceShardResponse, Rescue, RescueOfficeRequest, RescueOfficeResponse,
+    RevokeTokenRequest, RevokeTokenResponse, SetOfficeRequest, SetOfficeResponse, SetShardWeightRequest,
+    SetShardWeightResponse, TransferLeaderRequest, TransferLeaderResponse, UnreachedOffice, UpgradeClusterRequest,
+    UpgradeClusterResponse, revoke_token_request::Target,
 };
 
 use crate::{Client, ClientError, rooms::required};
@@ -124,6 +125,16 @@ impl Client {
         let request = RescueOfficeRequest { request_id: self.request_id().to_string(), rescue };
         let response: RescueOfficeResponse =
             self.call("hansard.v1.ClusterService/RescueOffice", &request, Some(&request.request_id)).await?;
+        required(response.act, "act")
+    }
+
+    /// For operators: requests that a shard without a quorum restart from its best surviving replica, or else empty.
+    /// With `unconfine`, its confinement ends if its sites have no active node. A second operator must approve.
+    pub async fn declare_shard_lost(&self, shard: &str, unconfine: bool) -> Result<Act, ClientError> {
+        let lost_shard = Some(LostShard { shard: shard.to_owned(), unconfine });
+        let request = DeclareShardLostRequest { request_id: self.request_id().to_string(), lost_shard };
+        let response: DeclareShardLostResponse =
+            self.call("hansard.v1.ClusterService/DeclareShardLost", &request, Some(&request.request_id)).await?;
         required(response.act, "act")
     }
 

@@ -177,6 +177,9 @@ pub const OLDEST_ANY_KIND_WORKER: u64 = 5;
 /// The first level at which history can be imported from other messengers.
 pub const IMPORTS: u64 = 4;
 
+/// The first level at which a failover or a backup can proceed without some shards, and a shard can be declared lost.
+pub const LOST_SHARDS: u64 = 5;
+
 /// The first level at which a restore keeps the offices and the shards' homes.
 pub const RESTORED_HOMES: u64 = 5;
 

@@ -51,12 +51,17 @@ pub(crate) struct ShardPosition {
 }
 
 impl BackupBarrier {
-    /// Pauses all open shards that this node leads. Pass the same `id` to `release` to resume them.
+    /// Pauses all open shards that this node leads, except `skipped`. Pass the same `id` to `release` to resume them.
     ///
     /// # Errors
     /// Returns the reason why the shards cannot be paused. The caller may retry.
     #[expect(clippy::disallowed_methods, reason = "ends at its deadline")]
-    pub(crate) async fn hold(self: &Arc<Self>, node: &ClusterMember, id: u64) -> Result<Vec<ShardPosition>, String> {
+    pub(crate) async fn hold(
+        self: &Arc<Self>,
+        node: &ClusterMember,
+        id: u64,
+        skipped: &BTreeSet<ShardId>,
+    ) -> Result<Vec<ShardPosition>, String> {
         let since = Instant::now();
         let until = since + MAX_PAUSE;
         {
@@ -70,7 +75,7 @@ impl BackupBarrier {
         // Shards that are still forming hold no rooms, and may never get a quorum.
         let open: BTreeSet<ShardId> =
             node.view().iter().flat_map(|view| view.places()).map(|place| place.shard).collect();
-        let led = node.replicas().filter(|replica| open.contains(&replica.id()));
+        let led = node.replicas().filter(|replica| open.contains(&replica.id()) && !skipped.contains(&replica.id()));
         let led = led.filter(|replica| replica.leadership().borrow().serving);
         let held = timeout_at(until, try_join_all(led.map(hold))).await;
         let held = held.unwrap_or_else(|_| Err("timed out waiting for in-flight writes".to_owned()));

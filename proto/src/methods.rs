@@ -156,6 +156,7 @@ macro_rules! with_methods {
             AddShardsRequest: Any, Small, Router;
             SetShardWeightRequest: Any, Small, Router;
             RescueOfficeRequest: Any, Small, Router;
+            DeclareShardLostRequest: Any, Small, Router;
             SetOfficeRequest: Any, Small, Router;
             ListUnreachedOfficesRequest: Any, List, Meta;
             UpgradeClusterRequest: Any, Small, Router;

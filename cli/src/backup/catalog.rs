@@ -190,8 +190,11 @@ impl Catalog {
         Ok(None)
     }
 
-    /// Returns the time of the newest point that is complete, apart from the shards that its own site may not store.
-    pub(super) async fn last_complete_us(&self) -> Result<Option<i64>> {
+    /// Returns the time of the newest point that is complete. A shard that the point's site may not store counts as
+    /// present, unless `elsewhere` has a smaller audit log size for its ordinal.
+    pub(super) async fn last_complete_us(&self, elsewhere: &BTreeMap<usize, u64>) -> Result<Option<i64>> {
+        let lags =
+            |shard: &Shard| shard.ordinal.and_then(|at| elsewhere.get(&at)).is_some_and(|size| *size < shard.size);
         for repository in self.with_meta() {
             for chain in repository.newest_first().await? {
                 let ids = repository.objects.folders(&chain).await?;
@@ -199,7 +202,8 @@ impl Catalog {
                 while let Some(manifest) = manifests.try_next().await? {
                     let point = RestorePoint::new(repository, manifest);
                     let site = point.manifest.site.as_deref().unwrap_or_default();
-                    if self.missing(&point, &|shard| shard.allows_site(site)).await?.is_empty() {
+                    let wanted = |shard: &Shard| shard.unreachable || shard.allows_site(site) || lags(shard);
+                    if self.missing(&point, &wanted).await?.is_empty() {
                         found = Some(point.manifest.until_us);
                     }
                 }
@@ -211,11 +215,17 @@ impl Catalog {
         Ok(None)
     }
 
+    /// Whether no chain has a shard at this point.
+    pub(super) async fn lacks(&self, point: &RestorePoint, shard: &str, position: &Shard) -> Result<bool> {
+        let is_own = point.manifest.shards.contains_key(shard);
+        Ok(position.unreachable || (!is_own && self.spans_with(point, shard, position).await?.is_none()))
+    }
+
     /// Returns the names of the wanted shards that no chain has at this point.
     pub(super) async fn missing(&self, point: &RestorePoint, wanted: ShardFilter<'_>) -> Result<Vec<String>> {
         let mut missing: Vec<&Shard> = Vec::new();
-        for (shard, position) in &point.manifest.others {
-            if wanted(position) && self.spans_with(point, shard, position).await?.is_none() {
+        for (shard, position) in point.manifest.positions() {
+            if wanted(position) && self.lacks(point, shard, position).await? {
                 missing.push(position);
             }
         }
@@ -337,6 +347,9 @@ impl Catalog {
         let mut by_chains: BTreeMap<Option<Vec<usize>>, Vec<ShardId>> = BTreeMap::new();
         for &shard in shards {
             let (name, position) = (shard.to_string(), point.manifest.position(shard)?);
+            if position.unreachable {
+                return Err(Failure::refused(incomplete(&point.manifest.id, &[position.name()])).into());
+            }
             let mut spans = None;
             if !point.manifest.shards.contains_key(&name) {
                 let found = self.spans_with(point, &name, position).await?;
@@ -389,8 +402,10 @@ impl RestorePoint {
     }
 
     /// Orders the points of one cluster, whichever shards their own backups contain.
-    fn progress(&self) -> u128 {
-        self.manifest.progress() + self.manifest.others.values().map(|shard| u128::from(shard.index)).sum::<u128>()
+    fn progress(&self) -> (u64, u128) {
+        // `meta` comes first, because an unreachable shard has no position, and a lost one restarts its log.
+        let meta = self.manifest.shard(ShardId::META).map_or(0, |meta| meta.index);
+        (meta, self.manifest.positions().map(|(_, shard)| u128::from(shard.index)).sum())
     }
 }
 
@@ -405,7 +420,11 @@ pub(super) fn shard_list(names: &[String]) -> String {
 }
 
 fn incomplete(id: &str, missing: &[String]) -> String {
-    format!("backup {id} is incomplete: no other part has {} at that point", shard_list(missing))
+    format!(
+        "backup {id} is incomplete: no other part has {} at that point (a restore can proceed with --allow-older-shards or \
+         --give-up-shard)",
+        shard_list(missing)
+    )
 }
 
 /// Reads a manifest. Returns `None` if the backup is unfinished or its manifest is damaged.

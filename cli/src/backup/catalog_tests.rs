@@ -1,11 +1,12 @@
 //! Tests of restore points whose shards are in several parts or stores.
 
+use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use hansard_domain::RoomId;
 
 use super::catalog::{Catalog, RestorePoint};
-use super::manifest::{ErasedMessages, Manifest, moment};
+use super::manifest::{ErasedMessages, Manifest, Shard, moment};
 use super::testing::{Store, position, shard_id};
 
 const HOUR_US: i64 = 3_600 * 1_000_000;
@@ -170,12 +171,12 @@ async fn pruning_stops_at_the_last_complete_point() {
     let store = Store::new();
     store.full("1/2", 10, &[1], |_| {}).await;
     store.full("0/2", 20, &[0], others(&[1])).await;
-    assert_eq!(store.part("0/2").time_for_pruning(900).await.unwrap(), None);
+    assert_eq!(store.part("0/2").time_for_pruning(900, &BTreeMap::new()).await.unwrap(), None);
     store.increment("1/2", 30, &[1], |_| {}).await;
     store.full("0/2", 40, &[0], others(&[1])).await;
     store.full("1/2", 50, &[1], |_| {}).await;
     for part in ["0/2", "1/2"] {
-        assert_eq!(store.part(part).time_for_pruning(900).await.unwrap(), Some(20), "{part}");
+        assert_eq!(store.part(part).time_for_pruning(900, &BTreeMap::new()).await.unwrap(), Some(20), "{part}");
     }
 }
 
@@ -211,4 +212,39 @@ async fn chain_counts_only_up_to_a_lost_manifest() {
     let point = find(&[&store, &spare], Some(&late), None).await.unwrap();
     let sources = catalog(&[&store, &spare]).await.sources(&point, &[shard_id(1)]).await.unwrap();
     assert_eq!(sources[&shard_id(1)].lineage[0].until_us, 11);
+}
+
+// Promise backups-restore.
+#[tokio::test]
+async fn pruning_waits_for_the_schedule_of_another_site() {
+    let store = Store::new();
+    for at_us in [10, 20, 30] {
+        let confined = Shard { size: at_us as u64, confined: vec!["paris".to_owned()], ..position(Some(1), at_us) };
+        store.full("0/1", at_us, &[0], |manifest| manifest.others = [(shard_id(1).to_string(), confined)].into()).await;
+    }
+    for (size, expected) in [(5, None), (25, Some(20)), (30, Some(30))] {
+        assert_eq!(store.part("0/1").time_for_pruning(900, &[(1, size)].into()).await.unwrap(), expected);
+    }
+}
+
+// Promise backups-restore.
+#[tokio::test]
+async fn unreachable_shard_makes_a_point_incomplete_unless_an_older_copy_is_allowed() {
+    let store = Store::new();
+    store.full("1/2", 10, &[1], |_| {}).await;
+    let complete = store.full("0/2", 20, &[0], others(&[1])).await;
+    store.increment("1/2", 30, &[1], |_| {}).await;
+    let absent = (shard_id(1).to_string(), Shard { unreachable: true, ordinal: Some(1), ..Shard::default() });
+    let partial = store.full("0/2", 40, &[0], |manifest| manifest.others = [absent].into()).await;
+    store.increment("1/2", 50, &[1], |_| {}).await;
+    assert!(refusal(&store, Some(&partial)).await.contains("--allow-older-shards"));
+    assert_eq!(find(&[&store], None, None).await.unwrap().manifest.id, complete);
+    assert_eq!(store.part("0/2").time_for_pruning(900, &BTreeMap::new()).await.unwrap(), Some(20));
+
+    let catalog = catalog(&[&store]).await;
+    let point = catalog.find(None, None, &|_| false).await.unwrap();
+    assert!(catalog.sources(&point, &[shard_id(1)]).await.is_err());
+    let point = catalog.with_older_shards(point, &BTreeSet::new()).await.unwrap();
+    assert_eq!(point.manifest.position(shard_id(1)).unwrap().until_us, Some(30));
+    assert_eq!(catalog.sources(&point, &[shard_id(1)]).await.unwrap()[&shard_id(1)].lineage.len(), 2);
 }

@@ -5,7 +5,7 @@
 //! copies only the log up to a later backup point, and the whole log of a shard that was added meanwhile. Each backup
 //! lists the content erased since the previous backup.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use anyhow::{Context, Result, bail};
@@ -21,7 +21,7 @@ use tokio::sync::{Mutex, watch};
 use super::erasures;
 use super::manifest::{Manifest, Shard};
 use super::pack::{PackWriter, StoredObject, Throttle};
-use super::point::{BackupPoint, shards_of};
+use super::point::{BackupPoint, find_unreachable, shards_of};
 use super::repository::Repository;
 
 /// The number of shards whose rows are copied concurrently, so that a slow shard does not delay the others.
@@ -41,6 +41,8 @@ pub(super) struct BackupRun<'a> {
     pub(super) repository: &'a Repository,
     pub(super) throttle: Throttle,
     pub(super) key: Option<BackupKey>,
+    /// The shards that this backup leaves out.
+    pub(super) unreachable: BTreeSet<ShardId>,
 }
 
 /// A full backup whose rows have been copied.
@@ -79,6 +81,10 @@ impl BackupRun<'_> {
         self.key.as_ref().map(|key| key.cluster_key().to_string())
     }
 
+    pub(super) async fn point(&self) -> Result<BackupPoint> {
+        BackupPoint::take(self.record, self.repository.part, self.unreachable.clone()).await
+    }
+
     fn writer(&self, name: String) -> PackWriter {
         PackWriter::new(&self.repository.objects, name, self.key.clone())
     }
@@ -101,7 +107,7 @@ impl BackupRun<'_> {
         let prefix = format!("{}/{id}", previous.chain);
         let shards =
             point.shards_after(previous).into_iter().map(|(shard, index)| self.log_copy(&prefix, shard, index));
-        let manifest = point.manifest((&previous.chain, &id), Some(previous.id.clone()), previous.cluster.clone())?;
+        let manifest = point.manifest((&previous.chain, &id), Some(previous), previous.cluster.clone())?;
         self.complete(manifest, shards.collect(), point, &ErasureBaseline::Until(previous)).await
     }
 
@@ -125,7 +131,11 @@ impl BackupRun<'_> {
         baseline: &ErasureBaseline<'_>,
     ) -> Result<(Manifest, BackupPoint)> {
         let FullCopy { id, failovers, mut shards } = copy;
-        let point = BackupPoint::take(self.record, self.repository.part).await?;
+        // Copying the rows can take hours, so further shards may have become unreachable.
+        let mut unreachable = find_unreachable(self.record, self.repository.part, &self.unreachable).await?;
+        unreachable.extend(&self.unreachable);
+        shards.retain(|copy| !unreachable.contains(&copy.shard));
+        let point = BackupPoint::take(self.record, self.repository.part, unreachable).await?;
         if self.record.failovers().await? != failovers {
             bail!(FAILED_OVER);
         }
@@ -150,7 +160,7 @@ impl BackupRun<'_> {
             point.rooms.iter().filter(|room| shards.iter().any(|copy| copy.from_start && copy.shard == room.id));
         self.repository.check_confinement(added).await?;
         let shards = stream::iter(shards).map(|copy| self.finish_shard(copy, point, baseline));
-        manifest.shards = shards.buffer_unordered(LOG_CONCURRENCY).try_collect().await?;
+        manifest.shards.extend(shards.buffer_unordered(LOG_CONCURRENCY).try_collect::<Vec<_>>().await?);
         manifest.cluster_key = self.cluster_key();
         manifest.site = (self.repository.part != Part::ONLY).then(|| self.record.site().to_owned());
         self.repository.write(&manifest).await?;
@@ -189,7 +199,7 @@ impl BackupRun<'_> {
             let rooms = self.record.room_shard_list().await?;
             let done: Vec<ShardId> = copied.lock().await.iter().map(|copy| copy.shard).collect();
             let mut missing = shards_of(self.repository.part, &rooms);
-            missing.retain(|shard| !done.contains(shard));
+            missing.retain(|shard| !done.contains(shard) && !self.unreachable.contains(shard));
             if missing.is_empty() {
                 return Ok(());
             }
@@ -337,10 +347,11 @@ impl BackupRun<'_> {
     /// Returns the audit log size up to which earlier backups list erasures.
     async fn baseline_size(&self, baseline: &ErasureBaseline<'_>, shard: ShardId, current_size: u64) -> Result<u64> {
         Ok(match baseline {
+            ErasureBaseline::Nothing if self.unreachable.contains(&self.record.cursor_shard(shard).await?) => 0,
             // Backups in another repository may list erasures, if the cluster was restored or the backups were moved.
             ErasureBaseline::Nothing => {
-                let cursors = self.record.cursors().await?.into_iter();
-                let reached = cursors.filter(|cursor| cursor.shard == shard && takes_backups(&cursor.worker));
+                let cursors = self.record.cursors_in(shard).await?.into_iter();
+                let reached = cursors.filter(|cursor| takes_backups(&cursor.worker));
                 reached.map(|cursor| cursor.index).min().unwrap_or(current_size)
             }
             ErasureBaseline::Until(newest) => newest.shard(shard).map_or(0, |shard| shard.size),

@@ -1,6 +1,9 @@
 //! A schedule reports its progress as cursors in the cluster. An alert fires if one of them stops advancing.
 
+use std::collections::BTreeMap;
+
 use anyhow::Result;
+use futures_util::future::join_all;
 use hansard_domain::ShardId;
 use hansard_node::rebuild::{BACKUPS, takes_backups};
 use hansard_record::{Record, RecordError};
@@ -14,37 +17,47 @@ const UNCOVERED: &str = "backup-uncovered";
 /// They replace the cursors that all schedules shared before schedules had names, and start at the same positions.
 pub(super) async fn register(record: &Record, worker: &str) -> Result<(), RecordError> {
     let rooms = record.room_shard_list().await?;
-    let cursors = record.cursors().await?;
     let shards = rooms.iter().map(|room| (room.id, room.is_withheld)).chain([(ShardId::META, false)]);
-    for (shard, is_withheld) in shards {
-        let existing = || cursors.iter().filter(move |cursor| cursor.shard == shard && takes_backups(&cursor.worker));
-        let index_of = |name: &str| existing().find(|cursor| cursor.worker == name).map(|cursor| cursor.index);
-        if is_withheld {
-            if existing().next().is_none() {
-                record.move_cursor(UNCOVERED, shard, 0).await?;
-            }
-            continue;
+    // An unreachable shard must not keep the others from being registered.
+    join_all(shards.map(|(shard, is_withheld)| register_in(record, worker, shard, is_withheld)))
+        .await
+        .into_iter()
+        .collect()
+}
+
+async fn register_in(record: &Record, worker: &str, shard: ShardId, is_withheld: bool) -> Result<(), RecordError> {
+    let mut existing = record.cursors_in(shard).await?;
+    existing.retain(|cursor| takes_backups(&cursor.worker));
+    let index_of = |name: &str| existing.iter().find(|cursor| cursor.worker == name).map(|cursor| cursor.index);
+    if is_withheld {
+        if existing.is_empty() {
+            record.move_cursor(UNCOVERED, shard, 0).await?;
         }
-        if index_of(worker).is_none() {
-            let reached = match index_of(BACKUPS).or(index_of(UNCOVERED)) {
-                Some(index) => index,
-                None => record.size(shard).await?,
-            };
-            record.move_cursor(worker, shard, reached).await?;
-            if index_of(BACKUPS).is_some() {
-                record.end_cursor(BACKUPS, shard).await?;
-            }
+        return Ok(());
+    }
+    if index_of(worker).is_none() {
+        let reached = match index_of(BACKUPS).or(index_of(UNCOVERED)) {
+            Some(index) => index,
+            None => record.size(shard).await?,
+        };
+        record.move_cursor(worker, shard, reached).await?;
+        if index_of(BACKUPS).is_some() {
+            record.end_cursor(BACKUPS, shard).await?;
         }
-        if worker != UNCOVERED && index_of(UNCOVERED).is_some() {
-            record.end_cursor(UNCOVERED, shard).await?;
-        }
+    }
+    if worker != UNCOVERED && index_of(UNCOVERED).is_some() {
+        record.end_cursor(UNCOVERED, shard).await?;
     }
     Ok(())
 }
 
 /// Advances the cursors of the shards that a backup has copied.
 pub(super) async fn advance(record: &Record, worker: &str, taken: &Manifest) -> Result<()> {
+    let is_unreachable = |shard| taken.position(shard).is_ok_and(|position| position.unreachable);
     for shard in taken.shard_ids()? {
+        if is_unreachable(record.cursor_shard(shard).await?) {
+            continue;
+        }
         match record.move_cursor(worker, shard, taken.shard(shard)?.size).await {
             // The cluster's feature level has no cursors yet.
             Err(RecordError::Refused { .. }) => return Ok(()),
@@ -52,4 +65,16 @@ pub(super) async fn advance(record: &Record, worker: &str, taken: &Manifest) -> 
         };
     }
     Ok(())
+}
+
+/// Returns the audit log size up to which other sites' schedules have copied each shard that this worker may not read,
+/// by ordinal. Omits the shards for which no schedule reports its progress.
+pub(super) async fn backed_up_elsewhere(record: &Record) -> Result<BTreeMap<usize, u64>> {
+    let mut sizes = BTreeMap::new();
+    for room in record.room_shard_list().await?.into_iter().filter(|room| room.is_withheld) {
+        let cursors = record.cursors_in(room.id).await?.into_iter();
+        let schedules = cursors.filter(|cursor| takes_backups(&cursor.worker) && cursor.worker != UNCOVERED);
+        sizes.extend(schedules.map(|cursor| (room.ordinal, cursor.index)).max());
+    }
+    Ok(sizes)
 }

@@ -1,5 +1,6 @@
 //! Decides whether the next backup is full or incremental, and keeps incremental backups going during long tasks.
 
+use std::collections::BTreeSet;
 use std::time::Duration;
 
 use anyhow::Result;
@@ -9,11 +10,12 @@ use hansard_domain::part::Part;
 use hansard_record::Record;
 use tokio::sync::watch;
 
+use super::catalog::shard_list;
 use super::chain_end::ChainEnd;
 use super::create::{BackupRun, ErasureBaseline, is_purged};
 use super::manifest::Manifest;
 use super::pack::Throttle;
-use super::point::BackupPoint;
+use super::point::find_unreachable;
 use super::repository::Repository;
 use super::{cursors, keys};
 use crate::exit::Failure;
@@ -70,15 +72,20 @@ impl BackupJob<'_> {
         if full || first.iter().chain([&newest]).any(|backup| backup.cluster_key != run.cluster_key()) {
             return self.replace_chain(&run, newest).await;
         }
-        let point = BackupPoint::take(self.record, self.repository.part).await?;
+        let point = run.point().await?;
         if !point.continues(&newest)? {
             tracing::warn!("this worker may no longer read a confined shard; starting a new chain without it");
+            return run.full(cluster, &baseline).await;
+        }
+        if point.has_regained_shard(&newest) {
             return run.full(cluster, &baseline).await;
         }
         // The chain's age is measured by the nodes' clocks. If they were ahead when the chain began, the age is
         // negative and a new chain starts.
         let age_us = first.and_then(|first| u64::try_from(point.positions.at_us - first.until_us).ok());
-        let is_due = is_damaged || age_us.is_none_or(|age_us| Duration::from_micros(age_us) >= self.full_every);
+        let is_old = age_us.is_none_or(|age_us| Duration::from_micros(age_us) >= self.full_every);
+        // A new chain would lack the unreachable shards, whereas this one can resume them when they return.
+        let is_due = is_damaged || (is_old && run.unreachable.is_empty());
         match run.increment(&newest, &point).await {
             Ok(taken) if is_due => {
                 self.report(&taken).await;
@@ -145,11 +152,15 @@ impl BackupJob<'_> {
     /// Deletes backups older than `keep`, and extends the chain of `newest` meanwhile. Returns the number of backups
     /// deleted, and the backup that is then the newest.
     pub(super) async fn prune(&self, keep: Duration, newest: Manifest) -> (Result<usize>, Manifest) {
+        if !newest.unreachable().is_empty() {
+            return (Ok(0), newest);
+        }
         let until_us = newest.until_us;
         let prune = async {
             // Nodes of earlier releases do not report the trusted cluster time, so use the newest backup's time.
             let trusted_now_us = self.record.trusted_time_us().await?.unwrap_or(until_us);
-            match self.repository.time_for_pruning(trusted_now_us).await? {
+            let elsewhere = cursors::backed_up_elsewhere(self.record).await?;
+            match self.repository.time_for_pruning(trusted_now_us, &elsewhere).await? {
                 Some(now_us) => self.repository.prune(keep, now_us).await,
                 None => Ok(0),
             }
@@ -183,7 +194,7 @@ impl BackupJob<'_> {
 
     async fn extend(&self, last: &Manifest) -> Result<Manifest> {
         let run = self.start(last.cluster_key.as_deref()).await?;
-        let taken = run.increment(last, &BackupPoint::take(self.record, self.repository.part).await?).await?;
+        let taken = run.increment(last, &run.point().await?).await?;
         self.report(&taken).await;
         Ok(taken)
     }
@@ -191,7 +202,13 @@ impl BackupJob<'_> {
     /// Reports a schedule's progress. The backup is complete even if this fails.
     async fn report(&self, taken: &Manifest) {
         let Some(worker) = self.worker else { return };
-        tracing::info!(id = taken.id, until = taken.until, full = taken.after.is_none(), "backup completed");
+        let unreachable = taken.unreachable();
+        if unreachable.is_empty() {
+            tracing::info!(id = taken.id, until = taken.until, full = taken.after.is_none(), "backup completed");
+        } else {
+            let unreachable = shard_list(&unreachable);
+            tracing::error!(id = taken.id, until = taken.until, unreachable, "backup has only the reachable shards");
+        }
         if let Err(error) = cursors::advance(self.record, worker, taken).await {
             let error = format!("{error:#}");
             tracing::warn!(error, "cannot report backup progress; will retry after the next backup");
@@ -200,6 +217,13 @@ impl BackupJob<'_> {
 
     async fn start(&self, previous_key: Option<&str>) -> Result<BackupRun<'_>> {
         let key = keys::fetch(self.record, previous_key).await?;
-        Ok(BackupRun { record: self.record, repository: self.repository, throttle: Throttle::new(self.pace), key })
+        let unreachable = find_unreachable(self.record, self.repository.part, &BTreeSet::new()).await?;
+        Ok(BackupRun {
+            record: self.record,
+            repository: self.repository,
+            throttle: Throttle::new(self.pace),
+            key,
+            unreachable,
+        })
     }
 }

@@ -18,7 +18,9 @@ pub(super) async fn run(places: &[String], output: Output) -> Result<Exit> {
     let (mut rows, mut is_divided) = (Vec::new(), false);
     for repository in &catalog.repositories {
         let needs_others = repository.part != Part::ONLY
-            || repository.newest().await.is_ok_and(|newest| newest.is_some_and(|newest| !newest.others.is_empty()));
+            || repository.newest().await.is_ok_and(|newest| {
+                newest.is_some_and(|newest| !newest.others.is_empty() || !newest.unreachable().is_empty())
+            });
         is_divided |= needs_others;
         for (chain, mut backups) in repository.chains().await? {
             backups.retain(|_, listed| listed.is_complete);
@@ -72,7 +74,7 @@ pub(super) async fn run(places: &[String], output: Output) -> Result<Exit> {
     Ok(Exit::Ok)
 }
 
-/// The last two columns appear only if restore points need several parts.
+/// The last two columns appear only if restore points need several parts, or the newest lacks shards.
 const COLUMNS: [&str; 6] = ["backup", "kind", "bytes", "key", "part", "restorable"];
 
 /// Returns the shards that each backup among `ids` lacks, omitting those whose own chain is broken.

@@ -40,7 +40,8 @@ pub(super) struct Manifest {
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(super) site: Option<String>,
     pub(super) shards: BTreeMap<String, Shard>,
-    /// The positions of the shards that other parts or sites copy, in a backup that contains `meta`.
+    /// The positions of the shards that other parts or sites copy, in a backup that contains `meta`. Also the
+    /// unreachable shards that this chain lacks.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub(super) others: BTreeMap<String, Shard>,
 }
@@ -61,6 +62,12 @@ pub(super) struct Shard {
     /// The sites to which the shard is confined, if any.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub(super) confined: Vec<String>,
+    /// Whether the shard was unreachable. Its position is then that of the previous backup in the chain, if any.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub(super) unreachable: bool,
+    /// The time of the position in microseconds UTC, if it is older than the backup point.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(super) until_us: Option<i64>,
     /// Whether `log` begins with the shard's first entry, so that the chain needs no rows for it.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub(super) from_start: bool,
@@ -111,6 +118,13 @@ impl Shard {
     pub(super) fn name(&self) -> String {
         let name = self.ordinal.map_or_else(|| "?".to_owned(), |ordinal| ordinal.to_string());
         if self.confined.is_empty() { name } else { format!("{name} (confined to {})", self.confined.join(", ")) }
+    }
+
+    /// Returns only the position, for use in a later backup. `until_us` is the point of this entry's backup.
+    pub(super) fn older_position(&self, until_us: i64) -> Self {
+        let Self { term, index, size, ordinal, .. } = *self;
+        let (root, confined, until_us) = (self.root.clone(), self.confined.clone(), self.until_us.or(Some(until_us)));
+        Self { term, index, size, root, ordinal, confined, until_us, ..Self::default() }
     }
 
     pub(super) fn allows_site(&self, site: &str) -> bool {
@@ -200,6 +214,14 @@ impl Manifest {
     /// Returns the positions of all shards by id, whichever process copies them.
     pub(super) fn positions(&self) -> impl Iterator<Item = (&String, &Shard)> {
         self.shards.iter().chain(&self.others)
+    }
+
+    /// Returns the names of the shards that were unreachable, by ordinal.
+    pub(super) fn unreachable(&self) -> Vec<String> {
+        let mut shards: Vec<&Shard> =
+            self.positions().map(|(_, shard)| shard).filter(|shard| shard.unreachable).collect();
+        shards.sort_by_key(|shard| shard.ordinal);
+        shards.into_iter().map(Shard::name).collect()
     }
 
     pub(super) fn objects(&self) -> impl Iterator<Item = &StoredObject> {

@@ -7,6 +7,7 @@ mod chain_end;
 mod create;
 mod cursors;
 mod erasures;
+mod gaps;
 mod job;
 mod keys;
 mod layout;
@@ -39,7 +40,8 @@ use hansard_node::NodeConfig;
 use hansard_node::rebuild::{RestoreOptions, RestorePlan};
 use hansard_runtime::telemetry;
 
-use self::catalog::Catalog;
+use self::catalog::{Catalog, shard_list};
+use self::gaps::GiveUpArgs;
 use self::job::BackupJob;
 use self::manifest::format_time;
 use self::plan::{PlanArgs, PlanFile};
@@ -60,6 +62,9 @@ pub(crate) enum BackupCommand {
     /// Back up a running cluster.
     ///
     /// The first backup is full, and later ones are incremental. Requires a worker certificate.
+    ///
+    /// If some shards are unreachable, the command backs up the others and exits with status 7. That requires feature
+    /// level 5.
     ///
     /// Backups are encrypted if the nodes have a cluster key and the feature level is 4 or later. This command does not
     /// need the key, but a restore does.
@@ -117,12 +122,14 @@ pub(crate) struct RestoreArgs {
     #[command(flatten)]
     point: PointArgs,
     /// Restore only this node's share of the shards, following a file from `hansard backup plan`.
-    #[arg(long, value_name = "FILE", conflicts_with_all = ["id", "moment"])]
+    #[arg(long, value_name = "FILE", conflicts_with_all = ["id", "moment", "allow_older_shards", "give_up_shard"])]
     plan: Option<PathBuf>,
     /// Also apply the erasures recorded in this other backup store, so that erased messages do not reappear. Use it if
     /// later backups went to another store, for example after an earlier restore. Can be repeated.
     #[arg(long, value_name = "PLACE")]
     erased_in: Vec<String>,
+    #[command(flatten)]
+    lost: GiveUpArgs,
     #[command(flatten)]
     by: Operators,
     #[command(flatten)]
@@ -198,6 +205,15 @@ async fn create(args: CreateArgs) -> Result<Exit> {
     };
     let taken = job.take(args.full, None).await?;
     let (id, until) = (&taken.id, &taken.until);
+    let unreachable = taken.unreachable();
+    if !unreachable.is_empty() {
+        eprintln!(
+            "error: {id} is incomplete, because {} could not be reached; see `hansard cluster status`. This process's \
+             other shards are backed up to {until}, and no backup was deleted",
+            shard_list(&unreachable)
+        );
+        return Ok(Exit::Unreachable);
+    }
     if repository.part == Part::ONLY && taken.others.is_empty() {
         print::line(&format!("{id} contains all changes acknowledged up to {until}"))?;
     } else {
@@ -216,13 +232,18 @@ async fn restore(args: RestoreArgs) -> Result<Exit> {
     let config = args.node.config()?;
     let file = args.plan.as_deref().map(PlanFile::read).transpose()?;
     let plan = file.as_ref().map(PlanFile::plan).transpose()?;
-    let PointArgs { places, id, moment } = &args.point;
-    let catalog = Catalog::open(&places.store).await?;
-    let point = match &file {
+    let given_up = plan.as_ref().map_or_else(|| args.lost.given_up(), |plan| plan.given_up.clone());
+    let catalog = Catalog::open(&args.point.places.store).await?;
+    let mut point = match &file {
         // A node may lack the stores of other nodes' shards. Its own are checked once `meta` is restored.
         Some(file) => catalog.find(Some(&file.backup), None, &|_| false).await?.at(file.moment_us),
-        None => catalog.find(id.as_deref(), *moment, &|_| true).await?,
+        None => catalog.choose(&args.point, &given_up.ordinals).await?,
     };
+    if file.is_some_and(|file| file.allow_older_shards) {
+        point = catalog.with_older_shards(point, &given_up.ordinals).await?;
+    }
+    gaps::warn_of_loss(&given_up);
+    let older_shards = point.manifest.positions().filter_map(|(id, shard)| Some((id.parse().ok()?, shard.until_us?)));
     let until_us = point.until_us();
     warn_if_in_future(until_us);
     let mut erased = catalog.erasures_since(&point).await?;
@@ -231,13 +252,14 @@ async fn restore(args: RestoreArgs) -> Result<Exit> {
         source: format!("backup {}", point.manifest.id),
         by,
         until_us: Some(until_us),
+        older_shards: older_shards.collect(),
         now_us: 0,
         revoke_tokens: args.by.revokes_tokens(),
         erasures: erased,
         // The decisions that `meta` recorded since the backup are lost, and even the newest backup may be a day old.
         lacks_decisions: true,
     };
-    let (entries, cluster) = restore::restore(&catalog, &point, &config, plan.clone(), options).await?;
+    let (entries, cluster) = restore::restore(&catalog, &point, &config, plan.clone(), given_up, options).await?;
     print::line(&format!("restored {entries} audit log entries, up to {}", format_time(until_us)))?;
     match plan.filter(|plan| plan.nodes.len() > 1) {
         Some(plan) => print_remaining_nodes(&plan, &config)?,

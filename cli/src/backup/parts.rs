@@ -1,5 +1,6 @@
 //! What one part of a backup needs to know about the other parts of its store.
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -37,21 +38,21 @@ impl Repository {
 
     /// Returns the time from which the age of backups is measured for pruning: the earliest of `now_us`, each other
     /// part's newest backup, and the last complete restore point, which must not be deleted. Returns `None` if a part
-    /// has no backup yet or no point is complete.
-    pub(super) async fn time_for_pruning(&self, now_us: i64) -> Result<Option<i64>> {
+    /// has no backup yet or no point is complete. `elsewhere` is as for [`Catalog::last_complete_us`].
+    pub(super) async fn time_for_pruning(&self, now_us: i64, elsewhere: &BTreeMap<usize, u64>) -> Result<Option<i64>> {
         let siblings = self.newest_of_siblings().await?;
         if siblings.len() + 1 != self.part.count() as usize {
             return Ok(None);
         }
-        // Each unsplit backup is complete for its store.
-        if self.part == Part::ONLY {
+        // An unsplit backup that reached all shards is complete, unless it depends on other sites.
+        if self.part == Part::ONLY && elsewhere.is_empty() {
             return Ok(Some(now_us));
         }
         let now_us = siblings.iter().map(|newest| newest.until_us).fold(now_us, i64::min);
         let mut layout = self.all_parts().await?;
         layout.retain(|other| other.part.count() == self.part.count());
         let catalog = Catalog::new(layout.into_iter().map(Arc::new).collect());
-        Ok(Box::pin(catalog.last_complete_us()).await?.map(|complete_us| complete_us.min(now_us)))
+        Ok(Box::pin(catalog.last_complete_us(elsewhere)).await?.map(|complete_us| complete_us.min(now_us)))
     }
 
     /// Deletes the expired chains that were taken with another number of parts, including their newest. Returns the
@@ -111,11 +112,11 @@ mod tests {
     #[tokio::test]
     async fn pruning_waits_for_part_that_has_stopped() {
         let store = Store::new();
-        assert_eq!(store.part("0/1").time_for_pruning(900).await.unwrap(), Some(900));
+        assert_eq!(store.part("0/1").time_for_pruning(900, &BTreeMap::new()).await.unwrap(), Some(900));
         store.full("0/2", 800, &[0], |_| {}).await;
-        assert_eq!(store.part("0/2").time_for_pruning(900).await.unwrap(), None);
+        assert_eq!(store.part("0/2").time_for_pruning(900, &BTreeMap::new()).await.unwrap(), None);
         store.full("1/2", 20, &[1], |_| {}).await;
-        assert_eq!(store.part("0/2").time_for_pruning(900).await.unwrap(), Some(20));
+        assert_eq!(store.part("0/2").time_for_pruning(900, &BTreeMap::new()).await.unwrap(), Some(20));
         assert!(store.part("0/3").has_other_layout().await.unwrap());
         assert!(!store.part("0/2").has_other_layout().await.unwrap());
     }

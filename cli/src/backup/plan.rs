@@ -14,11 +14,12 @@ use hansard_domain::ClusterId;
 use hansard_domain::limits::MAX_NODE_TEXT_BYTES;
 use hansard_domain::meta::NodeInfo;
 use hansard_domain::part::MAX_PARTS;
-use hansard_node::rebuild::{RebuildError, RestorePlan};
+use hansard_node::rebuild::{GivenUp, RebuildError, RestorePlan};
 use hansard_runtime::{Entropy, OsEntropy};
 use serde::{Deserialize, Serialize};
 
 use super::catalog::Catalog;
+use super::gaps::{GiveUpArgs, warn_of_loss};
 use super::manifest::{Manifest, format_time};
 use super::restore::refusal;
 use super::store_args::PointArgs;
@@ -31,13 +32,15 @@ const VERSION: u32 = 1;
 pub(crate) struct PlanArgs {
     #[command(flatten)]
     point: PointArgs,
+    #[command(flatten)]
+    lost: GiveUpArgs,
     /// A node that restores a share of the shards, with the `name`, `site` and advertised address from its settings.
     /// Pass it once for each node. The first also restores the meta shard.
     #[arg(long, value_name = "NAME,SITE,HOST:PORT", value_parser = planned_node, required = true)]
     node: Vec<PlannedNode>,
 }
 
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub(super) struct PlanFile {
     version: u32,
@@ -49,6 +52,13 @@ pub(super) struct PlanFile {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(super) moment_us: Option<i64>,
     nodes: Vec<PlannedNode>,
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub(super) allow_older_shards: bool,
+    /// The ordinals of the shards that restart empty.
+    #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
+    given_up: BTreeSet<usize>,
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    unconfine: bool,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -71,11 +81,25 @@ fn planned_node(text: &str) -> Result<PlannedNode, String> {
 
 pub(super) async fn run(args: PlanArgs) -> Result<Exit> {
     check_nodes(&args.node)?;
-    let PointArgs { places, id, moment } = args.point;
-    let point = Catalog::open(&places.store).await?.find(id.as_deref(), moment, &|_| true).await?;
+    let GivenUp { ordinals: given_up, unconfine } = args.lost.given_up();
+    let point = Catalog::open(&args.point.places.store).await?.choose(&args.point, &given_up).await?;
+    // One of the positions is that of `meta`.
+    if let Some(unknown) = given_up.range(point.manifest.positions().count().saturating_sub(1)..).next() {
+        return Err(refusal(RebuildError::UnknownShard(*unknown)).into());
+    }
     let (nonce, backup) = (HEXLOWER.encode(&OsEntropy.id()), point.manifest.id.clone());
-    let file = PlanFile { version: VERSION, nonce, backup, moment_us: point.moment_us, nodes: args.node };
+    let file = PlanFile {
+        version: VERSION,
+        nonce,
+        backup,
+        moment_us: point.moment_us,
+        nodes: args.node,
+        allow_older_shards: args.point.allow_older_shards,
+        given_up,
+        unconfine,
+    };
     let plan = file.plan()?;
+    warn_of_loss(&plan.given_up);
     let shares = shares(&plan, &point.manifest).map_err(refusal)?;
     eprintln!(
         "backup {} will be restored up to {} as cluster {}",
@@ -139,7 +163,8 @@ impl PlanFile {
             let id = u64::from_be_bytes(hash(&format!("node {name}")).as_ref()[..8].try_into()?).max(1);
             nodes.push(NodeInfo { id, name, site, address });
         }
-        Ok(RestorePlan { cluster: ClusterId::from_bytes(hash("cluster").as_ref()[..16].try_into()?), nodes })
+        let given_up = GivenUp { ordinals: self.given_up.clone(), unconfine: self.unconfine };
+        Ok(RestorePlan { cluster: ClusterId::from_bytes(hash("cluster").as_ref()[..16].try_into()?), nodes, given_up })
     }
 }
 
@@ -154,13 +179,14 @@ mod tests {
     #[test]
     fn any_change_to_a_plan_gives_another_cluster() {
         let nodes = nodes(&["a,boston,a:1", "b,paris,b:1"]);
-        let file = PlanFile { version: VERSION, nonce: "1".into(), backup: "x".into(), moment_us: None, nodes };
+        let file = PlanFile { version: VERSION, nonce: "1".into(), backup: "x".into(), nodes, ..PlanFile::default() };
         let path = tempfile::NamedTempFile::new().unwrap();
         std::fs::write(&path, serde_json::to_vec_pretty(&file).unwrap()).unwrap();
         let plan = file.plan().unwrap();
         assert_eq!(PlanFile::read(path.path()).unwrap().plan().unwrap(), plan);
         assert_ne!(plan.nodes[0].id, plan.nodes[1].id);
-        let edits: [fn(&mut PlanFile); 4] = [
+        let edits: [fn(&mut PlanFile); 5] = [
+            |file| file.given_up = [1].into(),
             |file| file.nonce.push('2'),
             |file| file.backup.push('y'),
             |file| file.moment_us = Some(1),

@@ -3,14 +3,16 @@
 //! Part 0 pauses all shards at once, and records their positions as a restore point. The other parts pause nothing.
 //! They copy their shards up to the present, which includes every earlier restore point.
 
+use std::collections::BTreeSet;
 use std::time::Instant;
 
 use anyhow::{Context, Result, bail};
 use data_encoding::HEXLOWER;
 use hansard_domain::ShardId;
 use hansard_domain::bug::{self, Bug};
+use hansard_domain::level::LOST_SHARDS;
 use hansard_domain::part::Part;
-use hansard_record::{ConsistentPoint, Record, ShardInfo};
+use hansard_record::{ConsistentPoint, Record, RecordError, ShardInfo};
 
 use super::manifest::{Manifest, Shard};
 
@@ -19,6 +21,8 @@ pub(super) struct BackupPoint {
     /// At least the room shards that `meta` had at this point.
     pub(super) rooms: Vec<ShardInfo>,
     part: Part,
+    /// The shards that have no position.
+    unreachable: BTreeSet<ShardId>,
 }
 
 /// Whether this part copies `meta`, and so defines the restore points.
@@ -32,21 +36,44 @@ pub(super) fn shards_of(part: Part, rooms: &[ShardInfo]) -> Vec<ShardId> {
     has_meta(part).then_some(ShardId::META).into_iter().chain(rooms).collect()
 }
 
+/// Returns the shards that a backup of this part must leave out, apart from those in `known`.
+pub(super) async fn find_unreachable(
+    record: &Record,
+    part: Part,
+    known: &BTreeSet<ShardId>,
+) -> Result<BTreeSet<ShardId>> {
+    let mut rooms = record.room_shard_list().await?;
+    rooms.retain(|room| (has_meta(part) || room.is_in(part)) && !known.contains(&room.id));
+    let shards: Vec<ShardId> = rooms.iter().map(|room| room.id).chain([ShardId::META]).collect();
+    let unreachable = record.unreachable(&shards).await?;
+    let Some(ShardInfo { ordinal, .. }) = rooms.iter().find(|room| unreachable.contains(&room.id)) else {
+        return Ok(unreachable);
+    };
+    // Earlier releases would take such a backup for a complete one.
+    if record.current_positions(&[ShardId::META]).await.is_ok_and(|meta| meta.level >= LOST_SHARDS) {
+        return Ok(unreachable);
+    }
+    let why =
+        format!("shard {ordinal} is unreachable, and a backup needs all shards below feature level {LOST_SHARDS}");
+    bail!(RecordError::Unreachable { waited_s: record.retry_timeout().as_secs(), why })
+}
+
 impl BackupPoint {
-    pub(super) async fn take(record: &Record, part: Part) -> Result<Self> {
+    pub(super) async fn take(record: &Record, part: Part, unreachable: BTreeSet<ShardId>) -> Result<Self> {
         if !has_meta(part) {
             let rooms = record.confirmed_room_shards().await?;
             // `meta` gives the time and the feature level even if the part has no shards.
-            let shards = [vec![ShardId::META], shards_of(part, &rooms)].concat();
-            return Ok(Self { positions: record.current_positions(&shards).await?, rooms, part });
+            let mut shards = [vec![ShardId::META], shards_of(part, &rooms)].concat();
+            shards.retain(|shard| !unreachable.contains(shard));
+            return Ok(Self { positions: record.current_positions(&shards).await?, rooms, part, unreachable });
         }
         let started = Instant::now();
         loop {
-            let positions = record.consistent_point().await?;
+            let positions = record.consistent_point(&unreachable).await?;
             // The list never shrinks, so one from after the pause has every shard that `meta` had during it.
             let rooms = record.confirmed_room_shards().await?;
-            if rooms.iter().all(|room| positions.shards.contains_key(&room.id)) {
-                return Ok(Self { positions, rooms, part });
+            if rooms.iter().all(|room| positions.shards.contains_key(&room.id) || unreachable.contains(&room.id)) {
+                return Ok(Self { positions, rooms, part, unreachable });
             }
             if started.elapsed() > record.retry_timeout() {
                 bail!("shards are being added continuously; run the backup again when they are all open");
@@ -61,14 +88,20 @@ impl BackupPoint {
         shards.filter(|(_, index)| index.is_some() || !bug::is(Bug::ManifestWithoutNewShard)).collect()
     }
 
+    /// Returns the reachable shards that this process copies.
     pub(super) fn own_shards(&self) -> Vec<ShardId> {
-        shards_of(self.part, &self.rooms)
+        shards_of(self.part, &self.rooms).into_iter().filter(|shard| !self.unreachable.contains(shard)).collect()
     }
 
     /// Whether this process may still read all shards of `previous`. A chain never loses a shard.
     pub(super) fn continues(&self, previous: &Manifest) -> Result<bool> {
-        let own = self.own_shards();
+        let own = shards_of(self.part, &self.rooms);
         Ok(previous.shard_ids()?.iter().all(|shard| own.contains(shard)))
+    }
+
+    /// Whether a shard that the chain of `previous` had to leave out is reachable again, and so needs a full backup.
+    pub(super) fn has_regained_shard(&self, previous: &Manifest) -> bool {
+        self.own_shards().iter().any(|shard| previous.others.get(&shard.to_string()).is_some_and(|it| it.unreachable))
     }
 
     /// Returns a shard's entry for the manifest, without objects or erasures.
@@ -86,11 +119,25 @@ impl BackupPoint {
         })
     }
 
-    /// Creates a manifest that still lacks this process's shards. See [`Manifest::new`].
-    pub(super) fn manifest(&self, place: (&str, &str), after: Option<String>, cluster: String) -> Result<Manifest> {
-        let mut manifest = Manifest::new(place, after, cluster, &self.positions);
-        for room in self.rooms.iter().filter(|room| has_meta(self.part) && !room.is_in(self.part)) {
-            manifest.others.insert(room.id.to_string(), self.describe(room.id)?);
+    /// Creates a manifest that still lacks the shards to copy. See [`Manifest::new`].
+    pub(super) fn manifest(
+        &self,
+        place: (&str, &str),
+        previous: Option<&Manifest>,
+        cluster: String,
+    ) -> Result<Manifest> {
+        let mut manifest = Manifest::new(place, previous.map(|previous| previous.id.clone()), cluster, &self.positions);
+        for room in &self.rooms {
+            let (id, unreachable) = (room.id.to_string(), self.unreachable.contains(&room.id));
+            if unreachable {
+                let (ordinal, confined) = (Some(room.ordinal), room.confined.clone());
+                match previous.and_then(|previous| Some(previous.shards.get(&id)?.older_position(previous.until_us))) {
+                    Some(older) => manifest.shards.insert(id, Shard { unreachable, ordinal, ..older }),
+                    None => manifest.others.insert(id, Shard { unreachable, ordinal, confined, ..Shard::default() }),
+                };
+            } else if has_meta(self.part) && !room.is_in(self.part) {
+                manifest.others.insert(id, self.describe(room.id)?);
+            }
         }
         Ok(manifest)
     }
@@ -118,7 +165,12 @@ mod tests {
         let position = ShardPosition { term: 1, index: 7, size: 3, root: vec![9; 32].into() };
         let positions = (0..shards).map(id).chain([ShardId::META]).map(|shard| (shard, position.clone()));
         let positions = ConsistentPoint { at_us: 1, level: 4, shards: positions.collect() };
-        BackupPoint { positions, rooms: (0..shards).map(room).collect(), part: part.parse().unwrap() }
+        BackupPoint {
+            positions,
+            rooms: (0..shards).map(room).collect(),
+            part: part.parse().unwrap(),
+            unreachable: BTreeSet::new(),
+        }
     }
 
     fn manifest(point: &BackupPoint) -> Manifest {

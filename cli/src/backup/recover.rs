@@ -1,6 +1,6 @@
 //! `hansard recover`: builds a new cluster from the surviving data directories after a quorum is permanently lost.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::io::IsTerminal;
 use std::path::PathBuf;
 
@@ -9,10 +9,11 @@ use chrono::Utc;
 use clap::Args;
 use hansard_domain::meta::{MetaView, NodeState};
 use hansard_domain::{ClusterId, ShardId};
-use hansard_node::rebuild::{Rebuild, RestoreOptions, RestorePlan, SurvivingCopy, SurvivingData};
+use hansard_node::rebuild::{GivenUp, Rebuild, RestoreOptions, RestorePlan, SurvivingCopy, SurvivingData};
 use hansard_runtime::OsEntropy;
 use tokio::task::block_in_place;
 
+use super::gaps::{GiveUpArgs, warn_of_loss};
 use super::manifest::format_time;
 use super::restore::{discard, refusal};
 use super::{Operators, print_next_steps, warn_if_in_future};
@@ -32,6 +33,8 @@ pub(crate) struct RecoverArgs {
     #[arg(long, value_name = "CODE")]
     accept: Option<String>,
     #[command(flatten)]
+    lost: GiveUpArgs,
+    #[command(flatten)]
     by: Operators,
     #[command(flatten)]
     node: Box<OfflineNodeArgs>,
@@ -50,20 +53,29 @@ pub(crate) async fn run(args: RecoverArgs) -> Result<Exit> {
     // Each open data directory can use half of the default file descriptor limit of many systems.
     descriptors::raise();
     let remains = block_in_place(|| SurvivingData::open(&args.left, config.keys.as_ref()))?;
-    let lost = lost(&remains);
+    let given_up = args.lost.given_up();
+    let empty = given_up.shards(&remains.view).map_err(refusal)?;
+    let lost = lost(&remains, &empty);
     print_remains(&remains, &args.left)?;
+    if let Some(shard) = empty.iter().find(|shard| remains.shards.contains_key(shard)) {
+        let shard = shard_name(&remains.view, *shard);
+        return Err(Failure::refused(format!("a replica of {shard} survives; omit its --give-up-shard")).into());
+    }
     if !lost.is_empty() {
         let what = format!(
-            "no replica of {} was found; add the data directory of another node, or restore a backup",
+            "no replica of {} was found; add the data directory of another node, restore a backup, or accept the \
+             loss with --give-up-shard",
             lost.join(", ")
         );
         return Err(Failure::refused(what).into());
     }
     // Only the node's site matters for this check, so the ids are arbitrary.
-    RestorePlan::single(&config, ClusterId::default(), 0).placement(&remains.view).map_err(refusal)?;
+    let plan = RestorePlan { given_up: given_up.clone(), ..RestorePlan::single(&config, ClusterId::default(), 0) };
+    plan.placement(&remains.view).map_err(refusal)?;
+    warn_of_loss(&given_up);
     warn_if_in_future(remains.shards.values().filter_map(|left| left.newest_us).max().unwrap_or_default());
     let bytes = remains.bytes()?;
-    let confirmation_code = confirmation_code(&remains);
+    let confirmation_code = confirmation_code(&remains, &given_up);
     if args.accept.as_deref() != Some(&confirmation_code) {
         if let Err(obstacle) = Rebuild::check(&config, bytes) {
             print::line(&format!("\nRecovery cannot start yet: {obstacle}"))?;
@@ -89,7 +101,7 @@ pub(crate) async fn run(args: RecoverArgs) -> Result<Exit> {
     let mut source = format!("nodes {}", names.join(", "));
     source.truncate(source.floor_char_boundary(hansard_domain::restored::MAX_STATEMENT_TEXT_BYTES));
     let cluster = block_in_place(|| {
-        let rebuild = Rebuild::begin(&config, bytes, &OsEntropy)?;
+        let rebuild = Rebuild::begin(&config, bytes, &OsEntropy)?.giving_up(given_up);
         let copy = |(at, shard): (usize, &ShardId)| {
             if std::io::stderr().is_terminal() {
                 eprintln!("copying shard {} of {}", at + 1, remains.shards.len());
@@ -107,6 +119,7 @@ pub(crate) async fn run(args: RecoverArgs) -> Result<Exit> {
             source,
             by,
             until_us: None,
+            older_shards: BTreeMap::new(),
             now_us,
             revoke_tokens: end_tokens,
             erasures: Vec::new(),
@@ -130,9 +143,9 @@ fn shard_name(view: &MetaView, shard: ShardId) -> String {
     }
 }
 
-/// Returns the names of the shards that have no surviving replica.
-fn lost(remains: &SurvivingData) -> Vec<String> {
-    let places = remains.view.places().map(|place| place.shard);
+/// Returns the names of the shards that have no surviving replica, and are not given up.
+fn lost(remains: &SurvivingData, given_up: &[ShardId]) -> Vec<String> {
+    let places = remains.view.places().map(|place| place.shard).filter(|shard| !given_up.contains(shard));
     places.filter(|shard| !remains.shards.contains_key(shard)).map(|shard| shard_name(&remains.view, shard)).collect()
 }
 
@@ -165,10 +178,11 @@ fn print_remains(remains: &SurvivingData, folders: &[PathBuf]) -> Result<()> {
 }
 
 /// Returns a checksum of the surviving data, so that `--accept` confirms exactly the state that the operator was shown.
-fn confirmation_code(remains: &SurvivingData) -> String {
+fn confirmation_code(remains: &SurvivingData, given_up: &GivenUp) -> String {
     let mut seen = format!("{:?}", remains.view.cluster);
     for (shard, left) in &remains.shards {
         seen.push_str(&format!("{shard}{:?}{}", left.newest, left.has_quorum));
     }
+    seen.extend(given_up.ordinals.iter().map(|ordinal| format!("{ordinal}{}", given_up.unconfine)));
     format!("{:08x}", crc32c::crc32c(seen.as_bytes()))
 }

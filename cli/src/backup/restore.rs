@@ -11,7 +11,7 @@ use futures_util::{StreamExt, stream};
 use hansard_domain::meta::MetaView;
 use hansard_domain::{ClusterId, ShardId};
 use hansard_node::NodeConfig;
-use hansard_node::rebuild::{Rebuild, RebuildError, RestoreOptions, RestorePlan};
+use hansard_node::rebuild::{GivenUp, Rebuild, RebuildError, RestoreOptions, RestorePlan};
 use hansard_runtime::OsEntropy;
 use hansard_storage::Keyring;
 use tokio::task::{JoinSet, block_in_place};
@@ -46,10 +46,14 @@ pub(super) async fn restore(
     point: &RestorePoint,
     config: &NodeConfig,
     plan: Option<RestorePlan>,
+    given_up: GivenUp,
     options: RestoreOptions,
 ) -> Result<(u64, ClusterId)> {
-    let (rebuild, entries, _) =
-        load(catalog, point, config, plan, &|rebuild, view| Ok(rebuild.own_shards(view).map_err(refusal)?)).await?;
+    let choose = |rebuild: &Rebuild, view: &MetaView| {
+        let empty = given_up.shards(view).map_err(refusal)?;
+        Ok(rebuild.own_shards(view).map_err(refusal)?.into_iter().filter(|shard| !empty.contains(shard)).collect())
+    };
+    let (rebuild, entries, _) = load(catalog, point, config, plan, given_up.clone(), &choose).await?;
     let options = RestoreOptions { now_us: Utc::now().timestamp_micros(), ..options };
     Ok((entries, block_in_place(|| rebuild.finish(&options, &OsEntropy))?))
 }
@@ -62,7 +66,8 @@ pub(super) async fn verify(
     config: &NodeConfig,
     choose: &dyn Fn(&MetaView) -> Vec<ShardId>,
 ) -> Result<(u64, Vec<ShardId>)> {
-    let (rebuild, entries, shards) = load(catalog, point, config, None, &|_, view| Ok(choose(view))).await?;
+    let (rebuild, entries, shards) =
+        load(catalog, point, config, None, GivenUp::default(), &|_, view| Ok(choose(view))).await?;
     block_in_place(|| rebuild.abandon())?;
     Ok((entries, shards))
 }
@@ -73,6 +78,7 @@ async fn load(
     point: &RestorePoint,
     config: &NodeConfig,
     plan: Option<RestorePlan>,
+    given_up: GivenUp,
     choose: Choice<'_>,
 ) -> Result<(Rebuild, u64, Vec<ShardId>)> {
     point.manifest.check_level()?;
@@ -81,7 +87,8 @@ async fn load(
         Some(plan) => Rebuild::begin_planned(config, meta_bytes, plan, &OsEntropy),
         None => Rebuild::begin(config, meta_bytes, &OsEntropy),
     })?;
-    let loader = Arc::new(Loader { rebuild, point: point.clone(), ring: config.keys.clone() });
+    let loader =
+        Arc::new(Loader { rebuild: rebuild.giving_up(given_up), point: point.clone(), ring: config.keys.clone() });
     let result = async {
         let entries = restore_shards(&loader, meta, &AtomicUsize::new(0)).await?;
         let shards = choose(&loader.rebuild, &block_in_place(|| loader.rebuild.view())?)?;
@@ -118,7 +125,7 @@ async fn sources(
     Ok((sources, bytes))
 }
 
-/// Converts the error about a confined shard that no node may hold.
+/// Converts the error about a shard that is unknown, or that no node may hold.
 pub(super) fn refusal(confined: RebuildError) -> Failure {
     Failure::refused(confined.to_string())
 }
@@ -187,7 +194,9 @@ async fn restore_shard(loader: Arc<Loader>, shard: ShardId, source: Source) -> R
     }
     let record = block_in_place(|| replay.end())?;
     let same = (record.size, HEXLOWER.encode(&record.root)) == (expected.size, expected.root.clone());
-    if !same && point.moment_us.is_none() {
+    // An older copy from a part without `meta` has no root to compare with.
+    let has_root = expected.until_us.is_none() || !expected.root.is_empty();
+    if !same && has_root && point.moment_us.is_none() {
         let what = format!("the audit log of shard {shard} does not match the state recorded in backup {backup}");
         return Err(
             Failure::refused(format!("{what}: nothing was restored; use another backup, and report this")).into()

@@ -95,7 +95,10 @@ pub(crate) async fn run(args: ScheduleArgs) -> Result<Exit> {
                 (last, checked, is_registered) = (None, Instant::now(), false);
             }
             // The nodes may have been unreachable at startup, for example after a power failure.
-            is_registered = is_registered || register().await;
+            // Do not wait twice in each round for a shard that is known to be unreachable.
+            if last.as_ref().is_none_or(|last: &Manifest| last.unreachable().is_empty()) {
+                is_registered = is_registered || register().await;
+            }
             last = match take_and_prune(&job, args.keep, last).await {
                 Ok(taken) => Some(taken),
                 // Retrying would give the same error.

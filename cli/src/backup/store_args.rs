@@ -47,4 +47,7 @@ pub(crate) struct PointArgs {
     /// Restore to this point in time, according to the nodes' clocks, such as 2026-12-20T14:02:00Z.
     #[arg(long, value_name = "TIME", value_parser = moment)]
     pub(super) moment: Option<i64>,
+    /// Use an incomplete backup, by default the latest, and take each shard that it lacks from its newest earlier copy.
+    #[arg(long)]
+    pub(super) allow_older_shards: bool,
 }

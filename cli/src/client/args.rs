@@ -362,6 +362,14 @@ pub(crate) enum ClusterCommand {
     /// pass --gone. Do not use this for a network partition: an isolated office recovers by itself when it reconnects.
     #[command(name = "failover", alias = "rescue")]
     Rescue(super::failover::FailoverArgs),
+    /// Restart a shard that has permanently lost its quorum: from its best surviving replica, or else empty.
+    ///
+    /// WARNING: the shard's lost nodes can never rejoin. Changes that only they stored are lost. If no replica
+    /// survives, that includes all the shard's rooms and its audit log.
+    ///
+    /// First decommission the lost nodes, or fail over their office. Requires approval by a second operator, and
+    /// feature level 5.
+    DeclareLost(super::failover::DeclareLostArgs),
     /// Raise the feature level to the highest that all nodes support.
     ///
     /// WARNING: you lose the ability to roll back. Earlier releases can no longer start on this data.

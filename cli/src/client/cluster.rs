@@ -82,6 +82,10 @@ pub(crate) async fn run(options: &ConnectArgs, repeat: &RetryArgs, command: Clus
             };
             (text, [("shards".to_owned(), shards.into())].into_iter().collect())
         }
+        ClusterCommand::DeclareLost(args) => {
+            let approval = client.declare_shard_lost(&args.shard.to_string(), args.unconfine).await?;
+            return operator::show(&client, options, &[approval]).await;
+        }
         ClusterCommand::Rescue(args) => {
             let approval = failover::request(&client, args).await?;
             return operator::show(&client, options, &[approval]).await;

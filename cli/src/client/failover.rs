@@ -1,8 +1,8 @@
-//! `hansard cluster failover`, and the formatting of forced failovers for other commands.
+//! `hansard cluster failover` and `declare-lost`, and the formatting of forced failovers for other commands.
 
 use clap::Args;
 use hansard_client::Client;
-use hansard_client::v1::{Act, ActState, Rescue, RescueStatus};
+use hansard_client::v1::{Act, ActState, GetClusterStatusResponse, LostShard, NodeState, Rescue, RescueStatus, Shard};
 
 use super::offices;
 use crate::output::render;
@@ -18,6 +18,15 @@ pub(crate) struct FailoverArgs {
     /// powered off. WARNING: if they are still running, every message that they acknowledge from now on is lost.
     #[arg(long)]
     gone: bool,
+}
+
+#[derive(Debug, Args)]
+pub(crate) struct DeclareLostArgs {
+    /// The shard's number, as `hansard cluster status` shows it.
+    pub(super) shard: u16,
+    /// End the shard's confinement if its sites have no active node. Its new content can then be stored at any site.
+    #[arg(long)]
+    pub(super) unconfine: bool,
 }
 
 pub(super) async fn request(client: &Client, args: FailoverArgs) -> anyhow::Result<Act> {
@@ -41,9 +50,24 @@ pub(super) async fn warn_of_loss(client: &Client, approvals: &[Act]) {
             };
             eprintln!("Request {}: {}", approval.id, offices::risks(office, strict));
         }
+        if let Some(LostShard { shard, .. }) = &approval.lost_shard {
+            eprintln!(
+                "warning: request {}: the lost nodes of shard {shard} can never rejoin, and changes that only they stored \
+                 are lost. If no replica survives, the shard restarts empty, without its rooms and its audit log.",
+                approval.id
+            );
+        }
         let Some(failover) = &approval.rescue else { continue };
-        let nodes = client.cluster_status().await.map(|status| status.nodes).unwrap_or_default();
-        let last_contacts = nodes.iter().filter(|node| node.site == failover.office).filter_map(|node| node.last_heard);
+        let status = client.cluster_status().await.unwrap_or_default();
+        for shard in left_behind(&status, &failover.office) {
+            eprintln!(
+                "warning: request {}: shard {shard} has no replica outside the office, and stays unavailable. After the \
+                 failover, give it up with `hansard cluster declare-lost {shard}`, or restore the cluster from a backup.",
+                approval.id
+            );
+        }
+        let last_contacts =
+            status.nodes.iter().filter(|node| node.site == failover.office).filter_map(|node| node.last_heard);
         let since =
             last_contacts.map(|at| at.seconds).max().map_or("the failure of its link".to_owned(), render::zoned_time);
         let until = if failover.gone { render::zoned_time(now_s) } else { "the end of its lease".to_owned() };
@@ -54,6 +78,20 @@ pub(super) async fn warn_of_loss(client: &Client, approvals: &[Act]) {
             render::may_be_lost(&failover.office, &since, &until)
         );
     }
+}
+
+/// Returns the names of the shards that have no replica outside an office.
+fn left_behind<'a>(status: &'a GetClusterStatusResponse, office: &str) -> Vec<&'a str> {
+    let offsite =
+        || status.nodes.iter().filter(|node| node.site != office && node.state() != NodeState::Decommissioned);
+    let has_copy =
+        |shard: &Shard| offsite().any(|node| shard.voters.contains(&node.id) || shard.observers.contains(&node.id));
+    status.shards.iter().filter(|shard| !has_copy(shard)).map(|shard| shard.name.as_str()).collect()
+}
+
+pub(super) fn describe_loss(LostShard { shard, unconfine }: &LostShard) -> String {
+    let confinement = if *unconfine { ", and end its confinement if its sites have no node" } else { "" };
+    format!("declare shard {shard} permanently lost{confinement}")
 }
 
 pub(super) fn describe_request(Rescue { office, gone }: &Rescue) -> String {

@@ -241,6 +241,9 @@ async fn list(client: &hansard_client::Client, options: &ConnectArgs, approvals:
             Some(Deed::BelieveTime(clocks)) => {
                 format!("trust the clocks, which showed {}", time(clocks.time.as_ref().map(|at| at.seconds)))
             }
+            None if approval.lost_shard.is_some() => {
+                approval.lost_shard.iter().map(super::failover::describe_loss).collect()
+            }
             None => match (&approval.rescue, &approval.import_manifest) {
                 (Some(failover), _) => super::failover::describe_request(failover),
                 (None, Some(manifest)) => format!("import history from {}", render::messenger(&manifest.source)),

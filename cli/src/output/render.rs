@@ -215,7 +215,8 @@ pub(crate) fn messenger(source: &str) -> String {
 
 /// Returns the sentence with which every command reports the possible data loss of a failover.
 pub(crate) fn may_be_lost(office: &str, since: &str, until: &str) -> String {
-    format!("messages written in the office {} between {since} and {until} may be lost", printable(office))
+    let subject = printable(&hansard_domain::restored::failover_subject(office));
+    format!("messages written in {subject} between {since} and {until} may be lost")
 }
 
 /// Returns the start of a message's text, followed by the names of its files and its [`import_note`].

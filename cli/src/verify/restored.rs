@@ -25,6 +25,11 @@ pub(super) fn statement(header: &Header, content: &[u8]) -> Option<Statement> {
 
 pub(super) fn describe(shard: ShardId, statement: &Statement) -> String {
     let Statement { cluster, size, until_us, source, by: [one, other], .. } = statement;
+    if *size == 0 && *until_us == 0 {
+        return format!(
+            "shard {shard} was restarted empty by {one} and {other}: any entries that it had in cluster {cluster} are lost"
+        );
+    }
     let source = stored_text::display_source(source);
     let until =
         DateTime::from_timestamp_micros(*until_us).map_or_else(|| until_us.to_string(), |time| time.to_rfc3339());

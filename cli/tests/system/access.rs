@@ -82,6 +82,7 @@ const CALLS: &[(&str, &str)] = &[
     ("ClusterService/AddShards", r#"{"count":1,"office":"nowhere"}"#),
     ("ClusterService/SetShardWeight", r#"{"shard":"0","weight":100}"#),
     ("ClusterService/RescueOffice", r#"{"rescue":{"office":"nowhere"}}"#),
+    ("ClusterService/DeclareShardLost", r#"{"lostShard":{"shard":"0"}}"#),
     ("ClusterService/ListUnreachedOffices", r#"{}"#),
     ("ClusterService/SetOffice", r#"{"office":{"site":"nowhere","alone":"60s"}}"#),
     ("ClusterService/UpgradeCluster", r#"{}"#),

@@ -22,7 +22,7 @@ use crate::{
 const OPERATORS: [&str; 4] = ["--by", "Ann Smith", "--by", "Bob Jones"];
 
 /// Returns `hansard backup` with these arguments and stores.
-fn backup(args: &[&str], stores: &[&Path]) -> Command {
+pub(crate) fn backup(args: &[&str], stores: &[&Path]) -> Command {
     let mut command = hansard();
     command.arg("backup").args(args);
     for store in stores {
@@ -290,4 +290,29 @@ async fn confined_shard_reaches_only_the_backups_and_workers_of_its_sites() {
     let mut recover = hansard();
     recover.arg("recover").args([&first, &second]).args(OPERATORS).args(["--name", "node1", "--site", "bangalore"]);
     assert!(is_refused(run(recover.arg("--data").arg(folders.path().join("recovered"))).unwrap_err()));
+
+    // Without the store and the disks of its sites, the cluster is rebuilt only if the shard is given up.
+    let rebuild = |mut command: Command, data: &str, more: &[&str]| {
+        command.args(OPERATORS).args(["--name", "node1", "--site", "bangalore"]).args(more);
+        run(command.arg("--data").arg(folders.path().join(data)))
+    };
+    let restore = |more: &[&str]| rebuild(backup(&["restore"], &[&outside]), "without", more);
+    assert!(restore(&[]).unwrap_err().1.contains("--give-up-shard"));
+    assert!(restore(&["--give-up-shard", "4"]).unwrap_err().1.contains("--unconfine"));
+    assert!(restore(&["--give-up-shard=4", "--give-up-shard=9"]).unwrap_err().1.contains("has no shard 9"));
+    restore(&["--give-up-shard", "4", "--unconfine"]).expect("restored");
+    let recover = |from: &Path, more: &[&str]| {
+        let mut command = hansard();
+        command.arg("recover").arg(from);
+        rebuild(command, "recovered", more)
+    };
+    assert!(recover(&folders.path().join("without"), &[]).unwrap_err().1.contains("--accept"), "it is unconfined");
+    assert!(recover(&first, &[]).unwrap_err().1.contains("--give-up-shard"));
+    assert!(recover(&first, &["--give-up-shard=0"]).unwrap_err().1.contains("shard 0 survives"));
+    let mut lost = vec!["--give-up-shard=1", "--give-up-shard=3", "--give-up-shard=4", "--unconfine"];
+    let (_, report) = recover(&first, &lost).unwrap_err();
+    lost.extend(["--accept", &report.split_once("--accept ").expect(&report).1[..8]]);
+    recover(&first, &lost).expect("recovered");
+    let plan = Planned::new(folders.path(), &[&outside], &["bangalore"], &lost[2..4]).unwrap();
+    plan.restore(0, &[&outside], &folders.path().join("planned")).expect("restored");
 }

@@ -54,6 +54,7 @@ mod leaving_rooms;
 mod link_previews;
 mod load;
 mod load_test_clusters;
+mod lost_shards;
 mod manual;
 mod messaging;
 mod metrics;

@@ -78,7 +78,7 @@ fn authorize_person(principal: &Principal, action: &MetaAction) -> Result<RuleId
         | MetaAction::SetNodeKey { .. }
         | MetaAction::RecordTime(_)
         | MetaAction::Failover(_)
-        | MetaAction::Shards(ShardAction::Place { .. } | ShardAction::Open { .. })
+        | MetaAction::Shards(ShardAction::Place { .. } | ShardAction::Open { .. } | ShardAction::GiveUp { .. })
         | MetaAction::Restore { .. } => Err(Refusal::NotAllowed),
         MetaAction::Account(action) => authorize_account_action(principal, action),
         MetaAction::Policy(action) => authorize_policy_action(principal, action),

@@ -24,7 +24,7 @@ use std::fmt;
 use std::str::FromStr;
 
 use crate::base::ids::{ClusterId, NodeId};
-use crate::base::stored_text::{FAILOVER_AFTER_LEASE, FAILOVER_IMMEDIATE, FAILOVER_SOURCE};
+use crate::base::stored_text::{FAILOVER_AFTER_LEASE, FAILOVER_IMMEDIATE, FAILOVER_SOURCE, LOST_SHARD};
 use crate::crypto::tree::Hash;
 use crate::limits::{MAX_OFFICE_BYTES, MAX_REASON_BYTES, MAX_VOTERS};
 
@@ -65,6 +65,12 @@ pub fn failover_source(office: &str, destroyed: bool, lost: &[NodeId]) -> String
     let lost: Vec<String> = lost.iter().map(NodeId::to_string).collect();
     let when = if destroyed { FAILOVER_IMMEDIATE } else { FAILOVER_AFTER_LEASE };
     format!("{FAILOVER_SOURCE}{}] of {office}, {when}", lost.join(" "))
+}
+
+/// Describes what a failover was for, given its stored name: an office, or a shard that was declared lost.
+pub fn failover_subject(name: &str) -> String {
+    let is_shard = name.strip_prefix(LOST_SHARD).is_some_and(|ordinal| ordinal.parse::<u16>().is_ok());
+    if is_shard { name.to_owned() } else { format!("the office {name}") }
 }
 
 impl Statement {

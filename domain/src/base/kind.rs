@@ -298,6 +298,8 @@ kinds! {
     ShardPlaced = 143, "shard_placed";
     /// An added shard got its ordinal, and accepts rooms from now on.
     ShardOpened = 144, "shard_opened";
+    /// A restore or a recovery replaced a shard with an empty one, because its operators gave the shard up.
+    ShardGivenUp = 257, "shard_given_up";
     /// An operator changed a shard's share of new rooms and users.
     ShardWeightSet = 147, "shard_weight_set";
     /// An owner added a webhook or a slash command.

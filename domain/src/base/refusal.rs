@@ -197,7 +197,9 @@ refusals! {
     LongAgo = 134, "LONG_AGO", PermissionDenied, "an operator can list a user's activity for the last day only: older activity requires a case and an approved scope that names the user (`hansard audit scope give`)";
     OfficeAnswers = 155, "OFFICE_ANSWERS", FailedPrecondition, "most of this office's nodes are reachable, so it cannot be failed over: decommission the lost nodes instead";
     NothingToRescue = 156, "NOTHING_TO_RESCUE", FailedPrecondition, "this site has no nodes, or its failover is already in progress: see `hansard cluster status`";
-    TooLittleOutside = 157, "TOO_LITTLE_OUTSIDE", FailedPrecondition, "cannot fail over because this office has most of meta's voters, or a shard has no off-site replica, for example because it is confined to this office: bring the office's nodes back, restore a backup or, if surviving disks hold every shard, recover the cluster";
+    TooLittleOutside = 157, "TOO_LITTLE_OUTSIDE", FailedPrecondition, "cannot fail over because most of meta's voters would be lost or, below feature level 5, because a shard has no off-site replica, for example because it is confined to this office: bring the nodes back, restore a backup or recover the cluster";
+    ShardNotLost = 249, "SHARD_NOT_LOST", FailedPrecondition, "a shard can be declared lost only if it has no quorum without its decommissioned nodes, and none of those responds: start its nodes, or first run `hansard cluster decommission` for each that is permanently lost";
+    NoNodeAtSites = 250, "NO_NODE_AT_SITES", FailedPrecondition, "the shard is confined to sites that have no active node: add a node there, or use --unconfine to let the shard restart at any site";
     /// Waiting for the lease cannot make this failover safe.
     NoLease = 158, "NO_LEASE", FailedPrecondition, "no lease can stop a shard that has most of its voters, but not its home office, at this site: verify that the site is permanently down, then use --gone";
     TooManySaved = 135, "TOO_MANY_SAVED", ResourceExhausted, "you have reached the limit of 200 saved messages in this room: remove one first";

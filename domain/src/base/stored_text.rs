@@ -16,6 +16,8 @@ pub const KEY_LIST_HEADER: &str = "hansard sealed 1";
 
 /// The start of the source in a failover's statement.
 pub const FAILOVER_SOURCE: &str = "rescue without nodes [";
+/// The start of the name under which the failover of a single shard is stored, in place of an office's name.
+pub const LOST_SHARD: &str = "shard ";
 /// The end of a failover statement's source if the operators declared the office destroyed.
 pub const FAILOVER_IMMEDIATE: &str = "said to be gone";
 /// The end of a failover statement's source if the failover waited for the lease to expire.

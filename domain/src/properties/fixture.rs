@@ -73,7 +73,8 @@ impl Fixture {
         let Ok(open) = open_approval_requests(&self.rows);
         let (number, request) = open.first().expect("the request is pending");
         assert!(
-            !matches!(change, ApprovalAction::Failover { .. }) || request.auto_approve_us == 0,
+            !matches!(change, ApprovalAction::Failover { .. } | ApprovalAction::DeclareLost { .. })
+                || request.auto_approve_us == 0,
             "a failover always needs approval"
         );
         Ok(MetaAction::Account(AccountAction::Approve(*number)))

@@ -3,11 +3,12 @@
 use proptest::prelude::*;
 
 use super::fixture::{Fixture, node_at, site};
-use super::golden::{SHARD_REFUSALS, golden, refusal_lines, rows_of};
+use super::golden::{LOST_SHARD_REFUSALS, SHARD_REFUSALS, golden, refusal_lines, rows_of};
 use crate::base::ids::{ClusterId, NodeId, PersonId, RoomId, ShardId};
 use crate::base::refusal::Refusal;
 use crate::limits::{MAX_WEIGHT, SLOTS};
-use crate::meta::cluster::failover::{FailoverAction, Successor};
+use crate::meta::cluster::failover::{FailoverAction, OFFICE_REACHABLE, Successor};
+use crate::meta::cluster::lost_shards::is_declaration;
 use crate::meta::compliance::approvals::ApprovalAction;
 use crate::meta::{Form, MetaAction, NodeInfo, OfficePlan, ShardAction, SiteName};
 use crate::placement::{HomeSlots, has_voters, next_placement};
@@ -216,7 +217,7 @@ fn failover_keeps_confinement_and_weight() {
 
 /// Fenced nodes never rejoin, so the shard would be lost even if its office returned.
 #[test]
-fn failover_is_refused_if_a_shard_is_confined_to_the_office() {
+fn failover_at_level_4_is_refused_if_a_shard_is_confined_to_the_office() {
     let failover = ApprovalAction::Failover { site: site("boston"), destroyed: true };
     assert_eq!(at_level_4().approve(failover), Ok(()), "without the confined shard");
     let mut company = at_level_4();
@@ -292,4 +293,54 @@ proptest! {
             prop_assert!(users.iter().all(|(id, shard)| view.home_of(*id).is_some_and(|now| now.shard == *shard)));
         }
     }
+}
+
+// Promise failover-loses-little.
+#[test]
+fn failover_leaves_confined_shard_behind_until_it_is_declared_lost() {
+    let mut company = at_level_4();
+    let shard = company.grow("", &["boston"], &[4, 5, 6]);
+    assert_eq!(company.run(SYSTEM, MetaAction::RaiseLevel(5)), Ok(()));
+    let declare = |ordinal, unconfine| ApprovalAction::DeclareLost { ordinal, unconfine };
+    let fail_over = |destroyed| ApprovalAction::Failover { site: site("boston"), destroyed };
+    assert_eq!(company.approve(declare(2, true)), Err(Refusal::ShardNotLost));
+    assert_eq!(company.approve(fail_over(false)), Err(Refusal::NoLease));
+    assert_eq!(company.approve(fail_over(true)), Ok(()));
+    assert_eq!(company.view().failovers["boston"].shards, [shard]);
+    assert_eq!(company.approve(declare(0, true)), Err(Refusal::ShardNotLost), "it has lost only one voter");
+    assert_eq!(company.approve(declare(3, true)), Err(Refusal::ShardUnknown));
+    assert_eq!(company.approve(declare(2, false)), Err(Refusal::NoNodeAtSites));
+
+    let before = company.lines.len();
+    assert_eq!(company.approve(declare(2, true)), Ok(()));
+    let view = company.view();
+    assert!(view.failovers["boston"].shards.is_empty() && view.awaits_successor(shard));
+    assert!(is_declaration(view, "shard 2") && !is_declaration(view, "boston") && !view.shards[2].is_confined());
+    let successor = Successor { node: 1, last: (0, 0), term: 2 << 32, lost: vec![4, 5, 6] };
+    let hand_over = FailoverAction::HandOver { site: site("shard 2"), shard, successor };
+    assert_eq!(company.run(SYSTEM, MetaAction::Failover(hand_over)), Ok(()));
+    assert_eq!(company.view().failovers_in_ids(shard), 1, "new rooms get other ids than the lost ones");
+    let give_up = MetaAction::Shards(ShardAction::GiveUp { shard, unconfined: true });
+    assert_eq!(company.run(SYSTEM, give_up.clone()), Ok(()));
+    let mut lines = company.lines[before..].to_vec();
+    lines.extend(rows_of(&company.rows).into_iter().filter(|(name, _)| name.starts_with("Rescue")));
+    lines.extend(refusal_lines(|number| LOST_SHARD_REFUSALS.contains(&number)));
+    golden("level5_lost_shards.hex", &lines);
+    assert_eq!(company.run(ANN, give_up), Err(Refusal::NotAllowed));
+}
+
+#[test]
+fn declaring_a_shard_lost_fences_only_its_unreachable_decommissioned_nodes() {
+    let mut company = at_level_4();
+    company.grow("", &["boston"], &[4, 5, 6]);
+    for action in [MetaAction::RaiseLevel(5), MetaAction::DecommissionNode(5), MetaAction::DecommissionNode(6)] {
+        assert_eq!(company.run(SYSTEM, action), Ok(()));
+    }
+    let approval = company.request_approval(ApprovalAction::DeclareLost { ordinal: 2, unconfine: true }).unwrap();
+    let rule = std::mem::replace(&mut company.rule, OFFICE_REACHABLE);
+    assert_eq!(company.run(BOB, approval.clone()), Err(Refusal::ShardNotLost), "a node has returned");
+    company.rule = rule;
+    assert_eq!(company.run(BOB, approval), Ok(()));
+    assert_eq!([4, 5, 6].map(|id| company.view().is_fenced(id)), [false, true, true]);
+    assert!(company.view().shards[2].is_confined(), "the surviving replica must stay at its site");
 }

@@ -160,6 +160,10 @@ async fn step(
             // The placement no longer lists the node, but a shard's Raft membership still might. A node that still
             // votes must not be switched off.
             for place in &view.shards {
+                // A shard that awaits its successor has no leader to ask, possibly for days, and gets new members.
+                if view.awaits_successor(place.shard) && (view.is_fenced(id) || !view.allows_node(place, id)) {
+                    continue;
+                }
                 if is_member(node, directory, view, place.shard, id).await? {
                     let first = steps::before_retiring(view, place, |id| node.reachable(id), |id| node.may_lead(id));
                     if let Some(wanted) = first {

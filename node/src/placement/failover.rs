@@ -11,12 +11,14 @@ use futures_util::future::join_all;
 use hansard_domain::bug::{self, Bug};
 use hansard_domain::limits::{MAX_SHARDS, REPLICAS};
 use hansard_domain::meta::cluster::failover::{FailoverAction, OfficeFailover, Successor};
+use hansard_domain::meta::cluster::lost_shards;
 use hansard_domain::meta::compliance::approvals::{self, ApprovalAction};
 use hansard_domain::meta::identity::AccountAction;
 use hansard_domain::meta::{MetaAction, MetaView, Node as NodeRow, NodeState, SiteName};
 use hansard_domain::{NodeId, ShardId};
 use hansard_proto::{cluster::v1 as wire, convert::bytes};
 use hansard_runtime::Moment;
+use tokio::time::Instant;
 use tonic::Status;
 
 use super::{controller::propose_action, steps};
@@ -35,6 +37,10 @@ const FENCE_TIMEOUT: Duration = Duration::from_secs(10);
 /// How far the successor's term is above the highest term that any off-site replica knows. The lost office would need
 /// thirteen years to catch up, at ten elections per second.
 const TERMS_SKIPPED: u64 = 1 << 32;
+
+/// How long to wait before searching again for replicas that no node had, unless `meta` changes. Each search makes all
+/// nodes flush their state, and a shard can be left behind for days.
+const SEARCH_INTERVAL: Duration = Duration::from_secs(60);
 
 /// This node's state of the forced failovers in progress, by site.
 #[derive(Default)]
@@ -127,7 +133,7 @@ fn in_progress(view: &MetaView) -> impl Iterator<Item = (&String, &OfficeFailove
 }
 
 /// Whether an action requests or approves the forced failover of an office in which a majority of the nodes is still
-/// reachable.
+/// reachable, or declares a shard lost although one of the nodes that this would fence is reachable.
 pub(crate) async fn targets_reachable_office(
     node: &ClusterMember,
     meta: &MetaShard,
@@ -140,8 +146,12 @@ pub(crate) async fn targets_reachable_office(
         }
         _ => None,
     };
-    let Some(ApprovalAction::Failover { site, .. }) = change else { return Ok(false) };
     let view = meta.view().borrow().clone();
+    if let Some(ApprovalAction::DeclareLost { ordinal, .. }) = change {
+        let lost = view.shards.get(usize::from(ordinal)).map(|place| lost_shards::lost_nodes(&view, place));
+        return Ok(lost.into_iter().flatten().any(|id| !view.is_fenced(id) && node.reachable(id)));
+    }
+    let Some(ApprovalAction::Failover { site, .. }) = change else { return Ok(false) };
     let office_nodes =
         || view.live_nodes().filter(|row| row.info.site == site.as_str() && row.state != NodeState::Standby);
     Ok(office_nodes().filter(|row| node.reachable(row.info.id)).count() > office_nodes().count() / 2)
@@ -160,6 +170,8 @@ pub(crate) async fn until_fenced(node: &ClusterMember, site: &str) {
 /// Advances forced failovers until the task is aborted. Stops this node if it is fenced.
 pub(crate) async fn run(node: &ClusterMember, failovers: &Failovers) {
     let mut warned = BTreeSet::new();
+    // The revision of `meta` and the time of each failover's last search that left shards behind.
+    let mut searched: BTreeMap<String, (u64, Instant)> = BTreeMap::new();
     loop {
         node.host.tick(PERIOD).await;
         let Some(meta) = node.host.meta() else { continue };
@@ -173,37 +185,61 @@ pub(crate) async fn run(node: &ClusterMember, failovers: &Failovers) {
             return;
         }
         warn_of_few_voters(&view, &mut warned);
+        searched.retain(|_, (revision, at)| *revision == view.revision && at.elapsed() < SEARCH_INTERVAL);
         for (site, failover) in in_progress(&view) {
             let is_due = failover.begun || failovers.remaining(node, site, failover).is_zero();
             let leads = meta.leadership().borrow().serving;
-            let done = if is_due && leads { step(node, &view, site, failover).await } else { Ok(()) };
-            failovers.set_blocker(site, done.err().unwrap_or_default());
+            if searched.contains_key(site) {
+                continue;
+            }
+            let left = if is_due && leads { step(node, &view, site, failover).await } else { Ok(Vec::new()) };
+            let blocker = match left {
+                Ok(left) if left.is_empty() => String::new(),
+                Ok(left) => {
+                    searched.insert(site.clone(), (view.revision, Instant::now()));
+                    describe_left_behind(&view, &left)
+                }
+                Err(why) => why,
+            };
+            failovers.set_blocker(site, blocker);
         }
     }
 }
 
-/// Completes the waiting period, or hands the shards over to their successors. An error describes what the failover is
-/// waiting for.
-async fn step(node: &ClusterMember, view: &MetaView, office: &str, failover: &OfficeFailover) -> Result<(), String> {
+fn describe_left_behind(view: &MetaView, shards: &[ShardId]) -> String {
+    let names: Vec<String> = shards.iter().map(|shard| format!("shard {}", name_of(view, *shard))).collect();
+    format!(
+        "a replica of {}, which no remaining node has: run `hansard cluster declare-lost SHARD`, or restore the cluster \
+         from a backup",
+        names.join(", ")
+    )
+}
+
+/// Completes the waiting period, or hands the shards over to their successors. Returns the shards that have none. An
+/// error describes what the failover is waiting for.
+async fn step(
+    node: &ClusterMember,
+    view: &MetaView,
+    office: &str,
+    failover: &OfficeFailover,
+) -> Result<Vec<ShardId>, String> {
     let site = SiteName::new(office).expect("the approval request validated the name");
     let commit =
         async |action| propose_action(node, MetaAction::Failover(action)).await.map_err(|why| format!("meta: {why}"));
     if !failover.begun {
-        return commit(FailoverAction::Begin { site, fenced_us: failover.fenced_us }).await;
+        return commit(FailoverAction::Begin { site, fenced_us: failover.fenced_us }).await.map(|()| Vec::new());
     }
-    let (ends, mut waits) = (fence_all(node, view, &failover.shards).await?, Ok(()));
+    let (ends, mut left) = (fence_all(node, view, &failover.shards).await?, Vec::new());
     for &shard in &failover.shards {
-        let Some(successor) = choose_successor(view, shard, &ends) else {
-            let shard = name_of(view, shard);
-            waits = Err(format!(
-                "a replica of shard {shard}, which no off-site node has: restore the cluster from a backup"
-            ));
+        let empty = || choose_empty_successor(view, shard, &ends).filter(|_| lost_shards::is_declaration(view, office));
+        let Some(successor) = choose_successor(view, shard, &ends).or_else(empty) else {
+            left.push(shard);
             continue;
         };
         tracing::info!(office, %shard, heir = successor.node, index = successor.last.1, "failing over shard");
         commit(FailoverAction::HandOver { site, shard, successor }).await?;
     }
-    waits
+    Ok(left)
 }
 
 /// Stops these shards on all off-site nodes, and returns the end of each replica's log. Nodes that the placement does
@@ -286,6 +322,17 @@ fn choose_successor(view: &MetaView, shard: ShardId, ends: &[(NodeId, wire::LogE
     let (node, end) = allowed.max_by_key(|(id, end)| (end.last_term, end.last_index, stays(id)))?;
     let term = copies().map(|(_, end)| end.term).max()? + TERMS_SKIPPED;
     Some(Successor { node: *node, last: (end.last_term, end.last_index), term, lost: view.fenced_voters(place) })
+}
+
+/// Chooses the node on which a lost shard restarts without data. Returns `None` if any replica survives.
+fn choose_empty_successor(view: &MetaView, shard: ShardId, ends: &[(NodeId, wire::LogEnd)]) -> Option<Successor> {
+    let place = view.place(shard).filter(|_| ends.iter().all(|(_, end)| end.shard[..] != shard.as_bytes()[..]))?;
+    let allowed = steps::active(view).map(|row| row.info.id).filter(|id| view.allows_node(place, *id));
+    let node = allowed.min_by_key(|id| view.voters_on(*id))?;
+    // No replica can report the shard's term. After n failovers of either kind, it is below 2n + 1 skips.
+    let failovers = view.failover_counts.get(&shard).map_or(0, |count| count.failovers);
+    let term = 2 * (failovers + 1) * TERMS_SKIPPED;
+    Some(Successor { node, last: Successor::EMPTY_LOG, term, lost: view.fenced_voters(place) })
 }
 
 #[cfg(test)]

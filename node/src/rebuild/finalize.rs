@@ -50,6 +50,8 @@ pub struct RestoreOptions {
     pub by: [String; 2],
     /// The time up to which the data is complete, in microseconds UTC. `None` means each shard's newest entry.
     pub until_us: Option<i64>,
+    /// The shards that are complete only up to an earlier time than `until_us`, each with that time.
+    pub older_shards: BTreeMap<ShardId, i64>,
     /// The current time, in microseconds UTC.
     pub now_us: i64,
     /// Whether to revoke all tokens issued so far, since some may have been revoked after the restore point.
@@ -101,7 +103,11 @@ impl Rebuild {
     /// Fails unless the rebuild has exactly `meta` and [this node's shards](Self::own_shards), or on a storage error.
     pub fn finish(self, options: &RestoreOptions, entropy: &dyn Entropy) -> Result<ClusterId, RebuildError> {
         let (cluster, view) = (self.plan.cluster, self.view()?);
-        let (own, shards) = (self.own_shards(&view)?, self.store.shards());
+        let (own, given_up) = (self.own_shards(&view)?, self.plan.given_up.shards(&view)?);
+        for shard in own.iter().filter(|shard| given_up.contains(shard)) {
+            self.empty_shard(*shard, 1)?.end()?;
+        }
+        let shards = self.store.shards();
         if let Some(shard) = own.iter().find(|shard| !shards.contains(shard)) {
             return Err(RebuildError::Wrong(format!("no data was restored for shard {shard}: use another backup")));
         }
@@ -116,7 +122,8 @@ impl Rebuild {
             self.store.remove_shard(ShardId::META)?;
         }
         for shard in own {
-            finalizer.rooms(&self.store.shard(shard)?)?;
+            let until_us = if given_up.contains(&shard) { Some(0) } else { options.older_shards.get(&shard).copied() };
+            finalizer.rooms(&self.store.shard(shard)?, until_us)?;
         }
         self.store.flush()?;
         for shard in self.store.shards() {
@@ -153,13 +160,13 @@ impl Finalizer<'_> {
     }
 
     /// Returns the time up to which the data is complete, and the restore statement for the audit log.
-    fn statement(&self, machine: &Machine) -> (i64, String) {
+    fn statement(&self, machine: &Machine, own_until_us: Option<i64>) -> (i64, String) {
         let last_us = match machine {
             Machine::Rooms(shard) => shard.last_us(),
             Machine::Meta(meta, _) => meta.last_us(),
         };
         // Cap the time at the present, since a clock may have been ahead and timestamps in an audit log never decrease.
-        let until_us = self.options.until_us.unwrap_or(last_us).min(self.options.now_us);
+        let until_us = own_until_us.or(self.options.until_us).unwrap_or(last_us).min(self.options.now_us);
         let (record, RestoreOptions { source, by, .. }) = (head(machine), self.options);
         let statement = Statement {
             cluster: self.before,
@@ -202,9 +209,9 @@ impl Finalizer<'_> {
         Ok(())
     }
 
-    fn rooms(&self, store: &ShardStore) -> Result<(), RebuildError> {
+    fn rooms(&self, store: &ShardStore, own_until_us: Option<i64>) -> Result<(), RebuildError> {
         let mut machine = load(store, self.rebuild.cache_bytes)?;
-        let (until_us, statement) = self.statement(&machine);
+        let (until_us, statement) = self.statement(&machine, own_until_us);
         let rows = store.rows();
         let mut actions = vec![(Action::Restore {}, Content { reason: Some(statement), ..Content::default() })];
         let resumed = resume_actions(&rows, self.options.now_us, until_us, self.random)?;
@@ -301,7 +308,7 @@ impl Finalizer<'_> {
     fn cluster(&self, store: &ShardStore, view: &MetaView) -> Result<(), RebuildError> {
         let cluster = self.rebuild.plan.cluster;
         let mut machine = load(store, self.rebuild.cache_bytes)?;
-        let (_, statement) = self.statement(&machine);
+        let (_, statement) = self.statement(&machine, None);
         let mut actions = vec![MetaAction::Restore { cluster, node: self.rebuild.node.clone(), statement }];
         actions.append(&mut self.rebuild.plan.actions(view)?);
         if self.options.revoke_tokens {

@@ -43,7 +43,7 @@ use hansard_storage::{
 
 pub use finalize::{BACKUPS, Contents, Erasure, RestoreOptions, takes_backups};
 pub use lost_office::{LostChange, OfficeRecovery};
-pub use plan::RestorePlan;
+pub use plan::{GivenUp, RestorePlan};
 pub use remains::{SurvivingCopy, SurvivingData};
 pub use replay::{Replay, Rows};
 
@@ -93,10 +93,13 @@ pub enum RebuildError {
     #[error("cannot load the log of shard {shard}: {why}")]
     Log { shard: ShardId, why: String },
     #[error(
-        "shard {ordinal} is confined to {}, and must not be stored elsewhere: use a node at such a site",
+        "shard {ordinal} is confined to {}, and must not be stored elsewhere: use a node at such a site, or give \
+         the shard up with --give-up-shard {ordinal} --unconfine",
         sites.join(", ")
     )]
     Confined { ordinal: usize, sites: Vec<String> },
+    #[error("the cluster has no shard {0}: check the value of --give-up-shard")]
+    UnknownShard(usize),
     /// A command did not have the expected effect.
     #[error("{0}")]
     Wrong(String),
@@ -194,6 +197,13 @@ impl Rebuild {
         store.shard(ShardId::META)?.raise_level(NEWEST)?;
         let node = plan::node_info(config, fresh.node);
         Ok(Self { store, data: config.data.clone(), node, plan, cache_bytes: config.memory.shard_cache })
+    }
+
+    /// Replaces these shards with empty ones. The caller must not load them.
+    #[must_use]
+    pub fn giving_up(mut self, given_up: GivenUp) -> Self {
+        self.plan.given_up = given_up;
+        self
     }
 
     /// Returns the state of `meta`, which must have been rebuilt.

@@ -1,6 +1,8 @@
 //! Divides the shards of a rebuild among the first nodes of the new cluster.
 
-use hansard_domain::meta::{MetaAction, MetaView, NodeInfo};
+use std::collections::BTreeSet;
+
+use hansard_domain::meta::{MetaAction, MetaView, NodeInfo, ShardAction};
 use hansard_domain::{ClusterId, NodeId, ShardId};
 
 use super::RebuildError;
@@ -13,12 +15,34 @@ pub struct RestorePlan {
     pub cluster: ClusterId,
     /// The nodes, of which the first keeps `meta`. Never empty.
     pub nodes: Vec<NodeInfo>,
+    pub given_up: GivenUp,
+}
+
+/// The shards that a rebuild replaces with empty ones.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct GivenUp {
+    pub ordinals: BTreeSet<usize>,
+    /// Whether those shards are no longer confined.
+    pub unconfine: bool,
+}
+
+impl GivenUp {
+    /// Returns the ids of the shards.
+    ///
+    /// # Errors
+    /// Fails if `view` lacks one of them.
+    pub fn shards(&self, view: &MetaView) -> Result<Vec<ShardId>, RebuildError> {
+        let id = |ordinal: &usize| {
+            view.shards.get(*ordinal).map(|place| place.shard).ok_or(RebuildError::UnknownShard(*ordinal))
+        };
+        self.ordinals.iter().map(id).collect()
+    }
 }
 
 impl RestorePlan {
     /// Returns the plan in which the configured node rebuilds all shards.
     pub fn single(config: &NodeConfig, cluster: ClusterId, id: NodeId) -> Self {
-        Self { cluster, nodes: vec![node_info(config, id)] }
+        Self { cluster, nodes: vec![node_info(config, id)], given_up: GivenUp::default() }
     }
 
     /// Returns the id of the configured node.
@@ -41,7 +65,9 @@ impl RestorePlan {
     /// Chooses the node for a room shard, among those whose site is allowed. Changing this rule requires a new version
     /// of the plan file.
     pub fn node_for(&self, ordinal: usize, allows_site: impl Fn(&str) -> bool) -> Option<&NodeInfo> {
-        let allowed: Vec<&NodeInfo> = self.nodes.iter().filter(|node| allows_site(&node.site)).collect();
+        let is_unconfined = self.given_up.unconfine && self.given_up.ordinals.contains(&ordinal);
+        let allowed: Vec<&NodeInfo> =
+            self.nodes.iter().filter(|node| is_unconfined || allows_site(&node.site)).collect();
         allowed.get(ordinal % allowed.len().max(1)).copied()
     }
 
@@ -58,13 +84,15 @@ impl RestorePlan {
         placed.collect()
     }
 
-    /// Returns the actions that add the other nodes and assign their shards. `view` is the state before the `Restore`
-    /// action, which places all shards on the first node.
+    /// Returns the actions that add the other nodes, record the shards that are given up, and assign the shards. `view`
+    /// is the state before the `Restore` action, which places all shards on the first node.
     pub(super) fn actions(&self, view: &MetaView) -> Result<Vec<MetaAction>, RebuildError> {
         let others = self.nodes.iter().skip(1);
         let mut actions: Vec<MetaAction> = others
             .flat_map(|node| [MetaAction::RegisterNode(node.clone()), MetaAction::ActivateNode(node.id)])
             .collect();
+        let give_up = |shard| MetaAction::Shards(ShardAction::GiveUp { shard, unconfined: self.given_up.unconfine });
+        actions.extend(self.given_up.shards(view)?.into_iter().map(give_up));
         for (place, (shard, node)) in view.shards.iter().zip(self.placement(view)?) {
             if node != self.nodes[0].id {
                 actions.push(MetaAction::SetPlacement { shard, voters: vec![node], epoch: place.epoch + 2 });
@@ -96,7 +124,11 @@ mod tests {
             site: (*site).to_owned(),
             address: format!("n{id}:1"),
         };
-        RestorePlan { cluster: ClusterId::from_bytes([1; 16]), nodes: (1..).zip(sites).map(node).collect() }
+        RestorePlan {
+            cluster: ClusterId::from_bytes([1; 16]),
+            nodes: (1..).zip(sites).map(node).collect(),
+            given_up: GivenUp::default(),
+        }
     }
 
     /// Returns a view with four unconfined shards, and two that are confined to Paris.

@@ -429,6 +429,7 @@ mod tests {
             source: "nodes n1, n2".to_owned(),
             by: ["Ann".to_owned(), "Ben".to_owned()],
             until_us: None,
+            older_shards: BTreeMap::new(),
             // The clock was ahead when the cluster was bootstrapped.
             now_us: 1_600_000_000_000_000,
             revoke_tokens: true,

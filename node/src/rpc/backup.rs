@@ -83,9 +83,12 @@ impl BackupService for Backup {
     ) -> Result<Response<wire::HoldShardsResponse>, Status> {
         self.admit(&request)?;
         let node = &self.node;
-        backup_barrier::check_offices(&node.member).map_err(Status::unavailable)?;
-        let positions =
-            node.backup_barrier.hold(&node.member, request.into_inner().hold).await.map_err(Status::unavailable)?;
+        let wire::HoldShardsRequest { hold, skipped, checked } = request.into_inner();
+        if !checked {
+            backup_barrier::check_offices(&node.member).map_err(Status::unavailable)?;
+        }
+        let skipped = skipped.iter().map(|shard| shard_id(shard)).collect::<Result<_, _>>()?;
+        let positions = node.backup_barrier.hold(&node.member, hold, &skipped).await.map_err(Status::unavailable)?;
         let shards = positions.into_iter().map(|position| wire::HeldShard {
             shard: bytes(position.shard),
             term: position.term,

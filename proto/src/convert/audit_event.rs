@@ -141,6 +141,7 @@ fn describe_change(change: ApprovalAction) -> String {
         | ApprovalAction::TrustClocks { .. }
         | ApprovalAction::SetOffice(_)
         | ApprovalAction::Failover { .. }
+        | ApprovalAction::DeclareLost { .. }
         | ApprovalAction::EndTokens(_) => String::new(),
     }
 }

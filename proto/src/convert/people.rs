@@ -176,6 +176,12 @@ pub fn approval_request(number: u64, request: ApprovalRequest) -> v1::Act {
             None
         },
         strict: if let ApprovalAction::SetOffice(plan) = &request.action { plan.strict } else { None },
+        lost_shard: match request.action {
+            ApprovalAction::DeclareLost { ordinal, unconfine } => {
+                Some(v1::LostShard { shard: ordinal.to_string(), unconfine })
+            }
+            _ => None,
+        },
         rescue: match request.action {
             ApprovalAction::Failover { site, destroyed: gone } => {
                 Some(v1::Rescue { office: site.as_str().to_owned(), gone })
@@ -199,7 +205,10 @@ pub fn approval_request(number: u64, request: ApprovalRequest) -> v1::Act {
 /// `v1::Act`.
 fn requested_change(change: ApprovalAction) -> Option<v1::deed::Deed> {
     Some(match change {
-        ApprovalAction::SetOffice(_) | ApprovalAction::Failover { .. } | ApprovalAction::Import(_) => return None,
+        ApprovalAction::SetOffice(_)
+        | ApprovalAction::Failover { .. }
+        | ApprovalAction::DeclareLost { .. }
+        | ApprovalAction::Import(_) => return None,
         ApprovalAction::SetOperator { person, operator } => {
             v1::deed::Deed::SetOperator(v1::SetOperator { person: person.to_string(), operator })
         }

@@ -13161,11 +13161,17 @@ pub mod record_service_server {
     }
 }
 /// See HoldShards.
-#[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct HoldShardsRequest {
     /// A random id for this pause, to pass to ReleaseShards.
     #[prost(uint64, tag = "1")]
     pub hold: u64,
+    /// The ids of the shards that the caller cannot reach, and that are not to be paused.
+    #[prost(bytes = "bytes", repeated, tag = "2")]
+    pub skipped: ::prost::alloc::vec::Vec<::prost::bytes::Bytes>,
+    /// True if the caller has just reached the leaders of all other shards, so that the node need not check that.
+    #[prost(bool, tag = "3")]
+    pub checked: bool,
 }
 impl ::prost::Name for HoldShardsRequest {
     const NAME: &'static str = "HoldShardsRequest";

@@ -16001,6 +16001,26 @@ impl ::prost::Name for Deed {
         "/hansard.v1.Deed".into()
     }
 }
+/// A shard that operators declare lost.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct LostShard {
+    /// The shard's name, which is its ordinal.
+    #[prost(string, tag = "1")]
+    pub shard: ::prost::alloc::string::String,
+    /// Ends the shard's confinement if its sites have no active node. Its new content can then be stored at any site.
+    #[prost(bool, tag = "2")]
+    pub unconfine: bool,
+}
+impl ::prost::Name for LostShard {
+    const NAME: &'static str = "LostShard";
+    const PACKAGE: &'static str = "hansard.v1";
+    fn full_name() -> ::prost::alloc::string::String {
+        "hansard.v1.LostShard".into()
+    }
+    fn type_url() -> ::prost::alloc::string::String {
+        "/hansard.v1.LostShard".into()
+    }
+}
 /// An approval request: a change that one user requests and a second user approves.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct Act {
@@ -16035,6 +16055,9 @@ pub struct Act {
     /// Set instead of `what` for a forced failover. See ClusterService.RescueOffice.
     #[prost(message, optional, tag = "10")]
     pub rescue: ::core::option::Option<Rescue>,
+    /// Set instead of `what` for a shard that is declared lost. See ClusterService.DeclareShardLost.
+    #[prost(message, optional, tag = "17")]
+    pub lost_shard: ::core::option::Option<LostShard>,
     /// Accompanies `set_office`. See SetOfficeRequest.strict.
     #[prost(bool, optional, tag = "11")]
     pub strict: ::core::option::Option<bool>,
@@ -26582,6 +26605,43 @@ impl ::prost::Name for RescueOfficeResponse {
         "/hansard.v1.RescueOfficeResponse".into()
     }
 }
+/// See DeclareShardLost.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct DeclareShardLostRequest {
+    /// The idempotency key. Reuse it for every retry.
+    #[prost(string, tag = "1")]
+    pub request_id: ::prost::alloc::string::String,
+    /// The requested declaration.
+    #[prost(message, optional, tag = "2")]
+    pub lost_shard: ::core::option::Option<LostShard>,
+}
+impl ::prost::Name for DeclareShardLostRequest {
+    const NAME: &'static str = "DeclareShardLostRequest";
+    const PACKAGE: &'static str = "hansard.v1";
+    fn full_name() -> ::prost::alloc::string::String {
+        "hansard.v1.DeclareShardLostRequest".into()
+    }
+    fn type_url() -> ::prost::alloc::string::String {
+        "/hansard.v1.DeclareShardLostRequest".into()
+    }
+}
+/// See DeclareShardLost.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct DeclareShardLostResponse {
+    /// The pending approval request.
+    #[prost(message, optional, tag = "1")]
+    pub act: ::core::option::Option<Act>,
+}
+impl ::prost::Name for DeclareShardLostResponse {
+    const NAME: &'static str = "DeclareShardLostResponse";
+    const PACKAGE: &'static str = "hansard.v1";
+    fn full_name() -> ::prost::alloc::string::String {
+        "hansard.v1.DeclareShardLostResponse".into()
+    }
+    fn type_url() -> ::prost::alloc::string::String {
+        "/hansard.v1.DeclareShardLostResponse".into()
+    }
+}
 /// A forced failover in progress.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct RescueStatus {
@@ -27309,6 +27369,35 @@ pub mod cluster_service_client {
                 .insert(GrpcMethod::new("hansard.v1.ClusterService", "RescueOffice"));
             self.inner.unary(req, path, codec).await
         }
+        /// For operators: requests that a shard without a quorum restart from its best surviving replica, or else empty. Its
+        /// lost nodes must be decommissioned or failed over first. A second operator must approve. Requires feature level 5.
+        /// WARNING: those nodes can never rejoin, and data stored only on them is lost.
+        pub async fn declare_shard_lost(
+            &mut self,
+            request: impl tonic::IntoRequest<super::DeclareShardLostRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::DeclareShardLostResponse>,
+            tonic::Status,
+        > {
+            self.inner
+                .ready()
+                .await
+                .map_err(|e| {
+                    tonic::Status::unknown(
+                        format!("Service was not ready: {}", e.into()),
+                    )
+                })?;
+            let codec = tonic_prost::ProstCodec::default();
+            let path = http::uri::PathAndQuery::from_static(
+                "/hansard.v1.ClusterService/DeclareShardLost",
+            );
+            let mut req = request.into_request();
+            req.extensions_mut()
+                .insert(
+                    GrpcMethod::new("hansard.v1.ClusterService", "DeclareShardLost"),
+                );
+            self.inner.unary(req, path, codec).await
+        }
         /// Lists the offices that do not confirm within 3 seconds that they have all changes to accounts, tokens and policy. Call it after taking
         /// access away.
         pub async fn list_unreached_offices(
@@ -27558,6 +27647,16 @@ pub mod cluster_service_server {
             request: tonic::Request<super::RescueOfficeRequest>,
         ) -> std::result::Result<
             tonic::Response<super::RescueOfficeResponse>,
+            tonic::Status,
+        >;
+        /// For operators: requests that a shard without a quorum restart from its best surviving replica, or else empty. Its
+        /// lost nodes must be decommissioned or failed over first. A second operator must approve. Requires feature level 5.
+        /// WARNING: those nodes can never rejoin, and data stored only on them is lost.
+        async fn declare_shard_lost(
+            &self,
+            request: tonic::Request<super::DeclareShardLostRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::DeclareShardLostResponse>,
             tonic::Status,
         >;
         /// Lists the offices that do not confirm within 3 seconds that they have all changes to accounts, tokens and policy. Call it after taking
@@ -28214,6 +28313,52 @@ pub mod cluster_service_server {
                     let inner = self.inner.clone();
                     let fut = async move {
                         let method = RescueOfficeSvc(inner);
+                        let codec = tonic_prost::ProstCodec::default();
+                        let mut grpc = tonic::server::Grpc::new(codec)
+                            .apply_compression_config(
+                                accept_compression_encodings,
+                                send_compression_encodings,
+                            )
+                            .apply_max_message_size_config(
+                                max_decoding_message_size,
+                                max_encoding_message_size,
+                            );
+                        let res = grpc.unary(method, req).await;
+                        Ok(res)
+                    };
+                    Box::pin(fut)
+                }
+                "/hansard.v1.ClusterService/DeclareShardLost" => {
+                    #[allow(non_camel_case_types)]
+                    struct DeclareShardLostSvc<T: ClusterService>(pub Arc<T>);
+                    impl<
+                        T: ClusterService,
+                    > tonic::server::UnaryService<super::DeclareShardLostRequest>
+                    for DeclareShardLostSvc<T> {
+                        type Response = super::DeclareShardLostResponse;
+                        type Future = BoxFuture<
+                            tonic::Response<Self::Response>,
+                            tonic::Status,
+                        >;
+                        fn call(
+                            &mut self,
+                            request: tonic::Request<super::DeclareShardLostRequest>,
+                        ) -> Self::Future {
+                            let inner = Arc::clone(&self.0);
+                            let fut = async move {
+                                <T as ClusterService>::declare_shard_lost(&inner, request)
+                                    .await
+                            };
+                            Box::pin(fut)
+                        }
+                    }
+                    let accept_compression_encodings = self.accept_compression_encodings;
+                    let send_compression_encodings = self.send_compression_encodings;
+                    let max_decoding_message_size = self.max_decoding_message_size;
+                    let max_encoding_message_size = self.max_encoding_message_size;
+                    let inner = self.inner.clone();
+                    let fut = async move {
+                        let method = DeclareShardLostSvc(inner);
                         let codec = tonic_prost::ProstCodec::default();
                         let mut grpc = tonic::server::Grpc::new(codec)
                             .apply_compression_config(

@@ -667,6 +667,10 @@ impl Unary for v1::RescueOfficeRequest {
     type Response = v1::RescueOfficeResponse;
     const PATH: &'static str = "hansard.v1.ClusterService/RescueOffice";
 }
+impl Unary for v1::DeclareShardLostRequest {
+    type Response = v1::DeclareShardLostResponse;
+    const PATH: &'static str = "hansard.v1.ClusterService/DeclareShardLost";
+}
 impl Unary for v1::ListUnreachedOfficesRequest {
     type Response = v1::ListUnreachedOfficesResponse;
     const PATH: &'static str = "hansard.v1.ClusterService/ListUnreachedOffices";

@@ -1,4 +1,4 @@
-//! The forced failover of a destroyed office.
+//! The forced failover of a destroyed office, or of a lost shard.
 
 use hansard_domain::meta::SiteName;
 use hansard_domain::meta::compliance::approvals::ApprovalAction;
@@ -18,6 +18,21 @@ impl Serve for v1::RescueOfficeRequest {
             || invalid_argument("rescue.office", "specify the office by its site name, as shown in the cluster status");
         let change = ApprovalAction::Failover { site: SiteName::new(&office).ok_or_else(unnamed)?, destroyed: gone };
         Ok(v1::RescueOfficeResponse {
+            act: account::commit_with_approval(cx, request, &AccountAction::RequestApproval(change)).await?,
+        })
+    }
+}
+
+impl Serve for v1::DeclareShardLostRequest {
+    async fn serve(self, cx: &Cx<'_>) -> Result<Self::Response, Fault> {
+        let (request, v1::LostShard { shard, unconfine }) =
+            (fields::request(&self.request_id)?, self.lost_shard.unwrap_or_default());
+        cx.only_operators()?;
+        let unnamed = |_| {
+            invalid_argument("lost_shard.shard", "specify a room shard by its number, as shown in the cluster status")
+        };
+        let change = ApprovalAction::DeclareLost { ordinal: shard.parse().map_err(unnamed)?, unconfine };
+        Ok(v1::DeclareShardLostResponse {
             act: account::commit_with_approval(cx, request, &AccountAction::RequestApproval(change)).await?,
         })
     }

@@ -1,6 +1,6 @@
 //! Fetches the parts of a backup: the shards' rows, their logs, and a consistent point across all shards.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::hash::{BuildHasher, Hasher, RandomState};
 use std::time::Duration;
 
@@ -105,16 +105,33 @@ impl Record {
         }
     }
 
-    /// Briefly pauses all shards at the same time, and returns their positions. The pause lasts a few milliseconds,
-    /// plus the latency between offices.
+    /// Returns those of `shards` whose leader cannot be reached within the retry timeout. This pauses nothing.
+    ///
+    /// # Errors
+    /// Fails if `meta` is among the unreachable shards, or if the certificate is refused.
+    pub async fn unreachable(&self, shards: &[ShardId]) -> Result<BTreeSet<ShardId>, RecordError> {
+        let mut unreachable = BTreeSet::new();
+        for (&shard, size) in shards.iter().zip(join_all(shards.iter().map(|shard| self.size(*shard))).await) {
+            if shard != ShardId::META && matches!(size, Err(RecordError::Unreachable { .. })) {
+                unreachable.insert(shard);
+            } else {
+                size?;
+            }
+        }
+        Ok(unreachable)
+    }
+
+    /// Briefly pauses all shards except `skipped` at the same time, and returns their positions. The pause lasts a few
+    /// milliseconds, plus the latency between offices. Skip the [unreachable](Self::unreachable) shards, or each
+    /// attempt pauses the others in vain.
     ///
     /// # Errors
     /// Fails if no attempt succeeds within the retry timeout, or if the certificate is refused.
-    pub async fn consistent_point(&self) -> Result<ConsistentPoint, RecordError> {
+    pub async fn consistent_point(&self, skipped: &BTreeSet<ShardId>) -> Result<ConsistentPoint, RecordError> {
         let until = Instant::now() + self.shared.config.retry_timeout;
         loop {
             let locations = self.shared.refresh_locations().await?;
-            let why = match self.try_consistent_point(&locations).await? {
+            let why = match self.try_consistent_point(&locations, skipped).await? {
                 Ok(consistent_point) => return Ok(consistent_point),
                 Err(why) => why,
             };
@@ -125,6 +142,7 @@ impl Record {
     async fn try_consistent_point(
         &self,
         locations: &ShardLocations,
+        skipped: &BTreeSet<ShardId>,
     ) -> Result<Result<ConsistentPoint, String>, RecordError> {
         let hold = RandomState::new().build_hasher().finish();
         let clients = locations.addresses().map(|address| Ok((address, self.backup_client(address)?)));
@@ -132,9 +150,12 @@ impl Record {
         // Connect first, with a call that has no effect. Across a WAN, the handshakes would use up most of the pause.
         join_all(clients.values().map(|client| release(client.clone(), hold, CONNECT_TIMEOUT))).await;
         let until = Instant::now() + HOLD_TIMEOUT;
+        let request =
+            wire::HoldShardsRequest { hold, skipped: skipped.iter().copied().map(bytes).collect(), checked: true };
         let mut requests: FuturesUnordered<_> =
-            clients.iter().map(|(address, client)| pause(client.clone(), address, hold)).collect();
-        let (shards, mut held) = (locations.shards(), Vec::new());
+            clients.iter().map(|(address, client)| pause(client.clone(), address, request.clone())).collect();
+        let (mut shards, mut held) = (locations.shards(), Vec::new());
+        shards.retain(|shard| !skipped.contains(shard));
         let (mut point, mut why) = (ConsistentPoint { at_us: 0, level: 0, shards: BTreeMap::new() }, Vec::new());
         let mut refused = Ok(());
         // Stop once all shards are covered. Nodes that lead no shard need not respond.
@@ -273,9 +294,9 @@ impl Record {
 async fn pause(
     mut client: Client,
     address: &str,
-    hold: u64,
+    request: wire::HoldShardsRequest,
 ) -> Result<Result<(&str, wire::HoldShardsResponse), String>, RecordError> {
-    match client.hold_shards(wire::HoldShardsRequest { hold }).await {
+    match client.hold_shards(request).await {
         Ok(response) => Ok(Ok((address, response.into_inner()))),
         Err(status) if is_retryable(&status) => Ok(Err(format!("{address}: {}", status.message()))),
         Err(status) => Err(refused(address, &status)),

@@ -160,11 +160,15 @@ impl Record {
         Ok(found)
     }
 
+    /// Returns the cursors of all workers in one shard.
+    pub async fn cursors_in(&self, shard: ShardId) -> Result<Vec<Cursor>, RecordError> {
+        let cursors = self.read_cursors(self.cursor_shard(shard).await?).await?.cursors.into_iter().filter_map(cursor);
+        Ok(cursors.filter(|cursor| cursor.shard == shard).collect())
+    }
+
     /// Returns a worker's cursor in a shard, or `None` if it has none.
     pub async fn cursor(&self, worker: &str, shard: ShardId) -> Result<Option<u64>, RecordError> {
-        let cursor_shard = self.cursor_shard(shard).await?;
-        let mut cursors = self.read_cursors(cursor_shard).await?.cursors.into_iter().filter_map(cursor);
-        Ok(cursors.find(|cursor| cursor.worker == worker && cursor.shard == shard).map(|cursor| cursor.index))
+        Ok(self.cursors_in(shard).await?.into_iter().find(|cursor| cursor.worker == worker).map(|cursor| cursor.index))
     }
 
     /// Advances a worker's cursor, and returns its position. A cursor never moves backwards.
@@ -262,7 +266,7 @@ impl Record {
     }
 
     /// Returns the shard that stores the cursors for `shard`: the shard itself, or the first room shard for `meta`.
-    async fn cursor_shard(&self, shard: ShardId) -> Result<ShardId, RecordError> {
+    pub async fn cursor_shard(&self, shard: ShardId) -> Result<ShardId, RecordError> {
         if shard != ShardId::META {
             return Ok(shard);
         }

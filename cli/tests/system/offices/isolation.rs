@@ -8,7 +8,7 @@ use serde_json::Value;
 use tokio::net::TcpStream;
 
 use crate::{
-    harness::{BANGALORE, BOSTON, Browser, Cluster, Conn, Over, Person, eventually, get, hansard, ready},
+    harness::{BANGALORE, BOSTON, Browser, Cluster, Conn, Over, Person, eventually, get, ready},
     record::{export, lines},
 };
 
@@ -98,11 +98,9 @@ pub async fn users_sign_in_and_work(cluster: &Cluster, visitors: &Visitors) {
 }
 
 pub fn backup_reports_unreachable_shards(cluster: &Cluster) {
-    let (store, mut backup) = (tempfile::tempdir().unwrap(), hansard());
-    backup.args(["backup", "create", "--patience-seconds", "1", "--store"]).arg(store.path());
-    let failed = backup.arg("--config").arg(cluster.data().join("dev/worker.toml")).output().unwrap();
-    let stderr = String::from_utf8_lossy(&failed.stderr);
-    assert!(!failed.status.success() && stderr.contains("cannot reach the shards in bangalore"), "{stderr}");
+    let store = tempfile::tempdir().unwrap();
+    let report = crate::lost_shards::take_partial_backup(cluster, store.path(), "worker-boston.toml");
+    assert!(report.contains("is incomplete, because shard "), "{report}");
 }
 
 // Promise throttle-stops-spam.

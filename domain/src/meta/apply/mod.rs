@@ -225,7 +225,10 @@ fn record(
         MetaAction::Failover(FailoverAction::Begin { .. }) | MetaAction::Shards(ShardAction::Add { .. }) => {}
         MetaAction::OrderPlacement { shard, .. }
         | MetaAction::Shards(
-            ShardAction::Place { shard, .. } | ShardAction::Open { shard, .. } | ShardAction::SetWeight { shard, .. },
+            ShardAction::Place { shard, .. }
+            | ShardAction::Open { shard, .. }
+            | ShardAction::GiveUp { shard, .. }
+            | ShardAction::SetWeight { shard, .. },
         ) => header.subject_shard = Some(*shard),
         MetaAction::MoveRoom { room, epoch, .. } => (header.room, header.epoch) = (Some(*room), Some(*epoch)),
         MetaAction::RaiseLevel(level) => header.epoch = Some(*level),

@@ -11,7 +11,7 @@ use super::{nodes, placement, shards};
 use crate::base::bug::{self, Bug};
 use crate::base::ids::{NodeId, PersonId, ShardId};
 use crate::base::refusal::Refusal;
-use crate::level::OFFICES;
+use crate::level::{LOST_SHARDS, OFFICES};
 use crate::limits::REPLICAS;
 use crate::meta::context::{Checked, Cx};
 use crate::meta::model::office::SiteName;
@@ -44,8 +44,10 @@ pub(in crate::meta) fn check(cx: &Cx<'_, '_>, site: SiteName, destroyed: bool) -
     if !is_new {
         return Ok(());
     }
-    let has_copy = |place: &ShardPlace| place.replicas().any(|id| is_offsite(view, site, id));
-    if !view.meta.iter().all(|meta| has_offsite_quorum(view, site, meta)) || !view.shards.iter().all(has_copy) {
+    // A shard without an off-site replica stays in the failover until it is declared lost.
+    let can_proceed =
+        |place: &ShardPlace| cx.level >= LOST_SHARDS || place.replicas().any(|id| is_offsite(view, site, id));
+    if !view.meta.iter().all(|meta| has_offsite_quorum(view, site, meta)) || !view.shards.iter().all(can_proceed) {
         return Err(Refusal::TooLittleOutside);
     }
     // Only an office's home shards have a lease, so only they are certain to stop committing.
@@ -183,7 +185,7 @@ pub(super) fn remove_all(stage: &mut Stage<'_>, view: &mut MetaView) {
     }
 }
 
-fn put(stage: &mut Stage<'_>, view: &mut MetaView, site: &str, failover: OfficeFailover) {
+pub(super) fn put(stage: &mut Stage<'_>, view: &mut MetaView, site: &str, failover: OfficeFailover) {
     stage.put(Table::Rescue, site.as_bytes(), Some(failover.encode()));
     view.failovers.insert(site.to_owned(), failover);
 }

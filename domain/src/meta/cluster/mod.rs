@@ -1,6 +1,7 @@
 //! The cluster itself: nodes, the placement of shards, offices, forced failovers and restores.
 
 pub mod failover;
+pub mod lost_shards;
 pub(super) mod nodes;
 pub(super) mod offices;
 pub(super) mod pending_homes;

@@ -32,6 +32,7 @@ pub(in crate::meta) fn apply(
         ShardAction::SetWeight { shard, weight } => set_weight(stage, view, *shard, *weight),
         _ if command.actor != PersonId::SYSTEM => Err(Refusal::NotAllowed),
         ShardAction::Place { shard, voters } => place(stage, view, *shard, voters),
+        ShardAction::GiveUp { shard, unconfined } => give_up(stage, view, *shard, *unconfined),
         ShardAction::Open { shard, ordinal, voters, holds_revision, policy_version } => {
             // Routers announce a new hold only to open shards, so a shard that missed one must not open.
             let has_holds = *holds_revision == holds_row(stage)?.0 || bug::is(Bug::ShardOpensBeforeHolds);
@@ -167,6 +168,22 @@ pub(super) fn remove_forming(stage: &mut Stage<'_>, view: &mut MetaView) {
     for shard in std::mem::take(&mut view.forming).into_keys() {
         stage.put(Table::Shard, shard.as_bytes(), None);
     }
+}
+
+/// Records that a restore or a recovery has replaced a shard with an empty one.
+fn give_up(stage: &mut Stage<'_>, view: &mut MetaView, shard: ShardId, unconfined: bool) -> Result<(), Refusal> {
+    if view.level() < crate::level::LOST_SHARDS {
+        return Err(Refusal::LevelTooLow);
+    }
+    let place = view.shards.iter().find(|place| place.shard == shard).cloned().ok_or(Refusal::ShardUnknown)?;
+    if unconfined {
+        end_confinement(stage, view, place);
+    }
+    Ok(())
+}
+
+pub(super) fn end_confinement(stage: &mut Stage<'_>, view: &mut MetaView, place: ShardPlace) {
+    placement::replace(stage, view, ShardPlace { confined: Vec::new(), home: None, ..place });
 }
 
 fn put_forming(stage: &mut Stage<'_>, view: &mut MetaView, place: ShardPlace) {

@@ -342,7 +342,7 @@ impl MetaAction {
             Kind::PlacementOrdered => {
                 Self::OrderPlacement { shard: ShardId::from_bytes(r.array()?), order: Order::decode(r)? }
             }
-            Kind::ShardsAdded | Kind::ShardPlaced | Kind::ShardOpened | Kind::ShardWeightSet => {
+            Kind::ShardsAdded | Kind::ShardPlaced | Kind::ShardOpened | Kind::ShardWeightSet | Kind::ShardGivenUp => {
                 Self::Shards(ShardAction::decode(kind, r)?)
             }
             _ => return Self::decode_user_action(kind, content),

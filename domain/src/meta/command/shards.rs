@@ -25,6 +25,12 @@ pub enum ShardAction {
         /// The first voter bootstraps the group.
         voters: Vec<NodeId>,
     },
+    /// Records that a restore or a recovery replaced a shard with an empty one. Only those procedures issue this.
+    GiveUp {
+        shard: ShardId,
+        /// Whether the shard's confinement ends.
+        unconfined: bool,
+    },
     /// Opens a forming shard. Refused unless all fields match the current state of `meta`. Only the cluster proposes
     /// this.
     Open {
@@ -47,6 +53,7 @@ impl ShardAction {
         match self {
             Self::Add { .. } => Kind::ShardsAdded,
             Self::Place { .. } => Kind::ShardPlaced,
+            Self::GiveUp { .. } => Kind::ShardGivenUp,
             Self::Open { .. } => Kind::ShardOpened,
             Self::SetWeight { .. } => Kind::ShardWeightSet,
         }
@@ -62,6 +69,10 @@ impl ShardAction {
             Self::Place { shard, voters } => {
                 shard.put(out);
                 encode_voters(voters, out);
+            }
+            Self::GiveUp { shard, unconfined } => {
+                shard.put(out);
+                unconfined.put(out);
             }
             Self::Open { shard, ordinal, voters, holds_revision, policy_version } => {
                 shard.put(out);
@@ -81,6 +92,7 @@ impl ShardAction {
         Ok(match kind {
             Kind::ShardsAdded => Self::Add { count: r.u16()?, office: Field::read(r)?, confined: Field::read(r)? },
             Kind::ShardPlaced => Self::Place { shard: Field::read(r)?, voters: decode_voters(r)? },
+            Kind::ShardGivenUp => Self::GiveUp { shard: Field::read(r)?, unconfined: Field::read(r)? },
             Kind::ShardOpened => Self::Open {
                 shard: Field::read(r)?,
                 ordinal: r.u16()?,

@@ -12,7 +12,7 @@ use crate::base::ids::PersonId;
 use crate::base::kind::Kind;
 use crate::base::refusal::Refusal;
 use crate::level::TWO_PERSON_RULE;
-use crate::meta::cluster::{failover, offices};
+use crate::meta::cluster::{failover, lost_shards, offices};
 use crate::meta::context::{Checked, Cx};
 use crate::meta::identity::roles::apply_role;
 use crate::meta::identity::{directory_token, revocation, roles};
@@ -44,6 +44,10 @@ pub(in crate::meta) fn request(cx: &mut Cx<'_, '_>, action: ApprovalAction) -> C
     } else if let ApprovalAction::ActivatePolicy { version } = action {
         if !policy::can_activate(cx.stage, version)? {
             return Ok(Err(Refusal::InvalidAction));
+        }
+    } else if let ApprovalAction::DeclareLost { ordinal, unconfine } = action {
+        if let Err(refusal) = lost_shards::check(cx, ordinal, unconfine) {
+            return Ok(Err(refusal));
         }
     } else if let ApprovalAction::Failover { site, destroyed } = action {
         if let Err(refusal) = failover::check(cx, site, destroyed) {
@@ -114,6 +118,9 @@ pub(in crate::meta) fn decide(cx: &mut Cx<'_, '_>, number: u64, approve: bool) -
     let settled = match (request.action.role(), request.action) {
         (Some((person, role, holds)), _) if approve => apply_role(cx, person, role, holds)?,
         (_, ApprovalAction::ActivatePolicy { version }) if approve => policy::activate(cx, version)?,
+        (_, ApprovalAction::DeclareLost { ordinal, unconfine }) if approve => {
+            lost_shards::declare(cx, ordinal, unconfine, request.requested_by)
+        }
         (_, ApprovalAction::Failover { site, destroyed }) if approve => {
             failover::fence(cx, site, destroyed, request.requested_by)?
         }

@@ -62,6 +62,13 @@ pub enum ApprovalAction {
         /// Both operators confirm that the office is destroyed, so the failover does not wait for its lease to expire.
         destroyed: bool,
     },
+    /// Fences the lost nodes of a shard, and restarts it from a surviving replica, or else empty. Requires feature
+    /// level 5.
+    DeclareLost {
+        ordinal: u16,
+        /// Ends the shard's confinement if its sites have no active node.
+        unconfine: bool,
+    },
     /// Lets the requester run the import with this number, which is also that of the request. Requires feature level 4.
     Import(u64),
 }
@@ -161,6 +168,11 @@ impl ApprovalAction {
                 site.put(out);
                 destroyed.put(out);
             }
+            Self::DeclareLost { ordinal, unconfine } => {
+                out.put_u8(25);
+                ordinal.put(out);
+                unconfine.put(out);
+            }
             Self::SetOffice(plan) => {
                 out.put_u8(18);
                 plan.put(out);
@@ -198,6 +210,7 @@ impl ApprovalAction {
             18 => Ok(Self::SetOffice(Field::read(r)?)),
             19 => Ok(Self::Failover { site: Field::read(r)?, destroyed: Field::read(r)? }),
             20 => Ok(Self::Import(Field::read(r)?)),
+            25 => Ok(Self::DeclareLost { ordinal: Field::read(r)?, unconfine: Field::read(r)? }),
             _ => Err(r.malformed()),
         }
     }

@@ -93,6 +93,9 @@ impl OfficeFailover {
 }
 
 impl Successor {
+    /// The value of `last` for a successor without data. Entry 0 of a log only names the first voters.
+    pub const EMPTY_LOG: (u64, u64) = (0, 0);
+
     pub(in crate::meta) fn put(&self, out: &mut Vec<u8>) {
         out.put_u64(self.node);
         [self.last.0, self.last.1, self.term].iter().for_each(|number| number.put(out));

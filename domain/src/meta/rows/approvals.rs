@@ -51,7 +51,8 @@ pub(in crate::meta) fn submit(cx: &mut Cx<'_, '_>, action: ApprovalAction) -> Ch
         _ => None,
     };
     // Compliance changes always need a second user. So does a forced failover, which gives up part of the audit log.
-    let mut needs_approver = action.is_compliance() || matches!(action, ApprovalAction::Failover { .. });
+    let mut needs_approver = action.is_compliance()
+        || matches!(action, ApprovalAction::Failover { .. } | ApprovalAction::DeclareLost { .. });
     let requester = principal(cx.stage, requested_by)?;
     // Use the trusted time, so that a fast clock cannot expire another operator's role claim.
     let trusted_us = clock::at_most_trusted(cx.stage, cx.time_us)?;

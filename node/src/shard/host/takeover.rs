@@ -12,7 +12,8 @@ use bytes::Bytes;
 use hansard_domain::level::FAILOVER_REPORTS;
 use hansard_domain::limits::MAX_BATCH_COMMANDS;
 use hansard_domain::meta::MetaView;
-use hansard_domain::meta::cluster::failover::ShardFailover;
+use hansard_domain::meta::cluster::failover::{ShardFailover, Successor};
+use hansard_domain::read::retention::holds_revision;
 use hansard_domain::read::scheduled::{due_timers, send_request};
 use hansard_domain::restored::{Statement, failover_source};
 use hansard_domain::{Action, Content, PersonId, Refusal, RequestId, RuleId, Shard, ShardId, Task, Timer};
@@ -42,7 +43,7 @@ impl HostSeams {
         let successor = &failover.successor;
         if store.log().vote().is_none_or(|vote| vote.term < successor.term) {
             let failed = |error: io::Error| HostError::Failover { shard, why: error.to_string() };
-            if successor.node == self.local.id && last_entry(&store) >= Some(successor.last) {
+            if successor.node == self.local.id && last_entry(&store).unwrap_or(Successor::EMPTY_LOG) >= successor.last {
                 self.take_over(&store, view, failover).await.map_err(failed)?;
                 tracing::info!(%shard, office = failover.site.as_str(), index = successor.last.1, "shard failed over to this node");
             }
@@ -60,6 +61,10 @@ impl HostSeams {
     /// precedes them, and followers receive them by normal replication.
     async fn take_over(&self, store: &ShardStore, view: &MetaView, failover: &ShardFailover) -> io::Result<()> {
         let (log, successor) = (store.log(), &failover.successor);
+        let membership = encode_payload(&Payload::Membership(members(view, store.id(), successor.node)?));
+        if last_entry(store).is_none() {
+            append(store, &[LogEntry::new(0, 0, &membership)]).await?;
+        }
         if log.bounds().last < Some(successor.last) {
             // A snapshot was installed, but the log has not been purged up to it yet.
             blocking(|| self.store.flush()).map_err(io::Error::other)?;
@@ -68,14 +73,12 @@ impl HostSeams {
         // An earlier attempt may have left some of its entries.
         log.truncate_after(Some(successor.last.1)).await?;
         self.apply_up_to(store, successor.last.1).await?;
-        let mut payloads = vec![encode_payload(&Payload::Membership(members(view, store.id(), successor.node)?))];
+        let mut payloads = vec![membership];
         payloads.append(&mut blocking(|| self.first_commands(store, view, failover))?);
         let entries = payloads.iter().zip(successor.last.1 + 1..);
         let entries: Vec<LogEntry> =
             entries.map(|(payload, index)| LogEntry::new(successor.term, index, payload)).collect();
-        let (done, durable) = oneshot::channel();
-        log.append(&entries, Box::new(move |result| drop(done.send(result))));
-        durable.await.map_err(io::Error::other)?
+        append(store, &entries).await
     }
 
     /// Applies the whole log, because an entry may have been acknowledged even though this replica never learnt that it
@@ -121,6 +124,12 @@ impl HostSeams {
             held = hold_scheduled(&rows).map_err(io::Error::other)?;
         }
         actions.extend(rooms.into_iter().map(|action| (action, loss.clone())).chain(held));
+        if failover.successor.last == Successor::EMPTY_LOG {
+            // Without this, a later leader with an outdated view of the legal holds could erase held messages.
+            let meta = self.store.shard(ShardId::META).map_err(io::Error::other)?;
+            let revision = holds_revision(&meta.rows()).map_err(io::Error::other)?;
+            actions.extend((revision > 0).then(|| (Action::FollowHolds { revision }, Content::default())));
+        }
         let permitted = |(action, content): &(Action, Content)| {
             let (actor, request) = (PersonId::SYSTEM, RequestId::from_bytes(seams.entropy.id()));
             let request =
@@ -131,6 +140,12 @@ impl HostSeams {
         let batches = actions.chunks(MAX_BATCH_COMMANDS / 2).map(|actions| actions.iter().map(permitted).collect());
         Ok(batches.map(|batch| Permitted::entry(batch, now_us, &seams).payload).collect())
     }
+}
+
+async fn append(store: &ShardStore, entries: &[LogEntry]) -> io::Result<()> {
+    let (done, durable) = oneshot::channel();
+    store.log().append(entries, Box::new(move |result| drop(done.send(result))));
+    durable.await.map_err(io::Error::other)?
 }
 
 /// Returns the commands that suspend all scheduled messages until their authors confirm them.

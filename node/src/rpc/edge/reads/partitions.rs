@@ -31,9 +31,11 @@ impl Read for v1::ListCutsRequest {
             for partition in found.items {
                 let content = read::record(rows, shard, partition.index, 1, 1)?.pop().and_then(|entry| entry.content());
                 let reason = match read::failover::at(rows, shard, partition.index)? {
-                    Some(statement) => statement.lost_office().map(|office| {
-                        format!("failover: messages written in the office {office} during this period may be lost")
-                    }),
+                    Some(statement) => {
+                        statement.lost_office().map(hansard_domain::restored::failover_subject).map(|subject| {
+                            format!("failover: messages written in {subject} during this period may be lost")
+                        })
+                    }
                     None => content
                         .and_then(|bytes| Content::decode(&bytes).ok()?.reason)
                         .map(|reason| stored_text::display_partition(&reason)),

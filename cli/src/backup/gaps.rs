@@ -1,0 +1,101 @@
+//! Restores and recoveries that lack some shards: they take an older copy of each, or give it up.
+
+use std::collections::BTreeSet;
+
+use anyhow::Result;
+use clap::Args;
+use futures_util::TryStreamExt;
+use hansard_node::rebuild::GivenUp;
+
+use super::catalog::{Catalog, RestorePoint, read_intact, shard_list};
+use super::manifest::{Shard, format_time};
+use super::store_args::PointArgs;
+use crate::exit::Failure;
+
+/// The options that give shards up.
+#[derive(Debug, Args)]
+pub(crate) struct GiveUpArgs {
+    /// Replace the shard with this number by an empty one. WARNING: the new cluster has neither its rooms nor its audit
+    /// log. The decision is recorded permanently. Can be repeated.
+    #[arg(long, value_name = "SHARD")]
+    give_up_shard: Vec<usize>,
+    /// End the confinement of the shards that are given up. Their new content can then be stored at any site.
+    #[arg(long, requires = "give_up_shard")]
+    unconfine: bool,
+}
+
+impl GiveUpArgs {
+    pub(super) fn given_up(&self) -> GivenUp {
+        GivenUp { ordinals: self.give_up_shard.iter().copied().collect(), unconfine: self.unconfine }
+    }
+}
+
+pub(super) fn warn_of_loss(given_up: &GivenUp) {
+    for ordinal in &given_up.ordinals {
+        eprintln!("warning: shard {ordinal} is given up: it restarts empty, without its rooms and its audit log");
+    }
+}
+
+fn is_kept(given_up: &BTreeSet<usize>, shard: &Shard) -> bool {
+    shard.ordinal.is_none_or(|ordinal| !given_up.contains(&ordinal))
+}
+
+impl Catalog {
+    /// Finds the requested restore point, with a copy of each shard that is not given up.
+    pub(super) async fn choose(&self, args: &PointArgs, given_up: &BTreeSet<usize>) -> Result<RestorePoint> {
+        let (id, wanted) = (args.id.as_deref(), |shard: &Shard| is_kept(given_up, shard));
+        if !args.allow_older_shards {
+            return self.find(id, args.moment, &wanted).await;
+        }
+        let point = self.with_older_shards(self.find(id, args.moment, &|_| false).await?, given_up).await?;
+        let missing = self.missing(&point, &wanted).await?;
+        if missing.is_empty() {
+            return Ok(point);
+        }
+        let (id, missing) = (&point.manifest.id, shard_list(&missing));
+        let advice = "pass each site's store with --store, or use --give-up-shard";
+        Err(Failure::refused(format!("no backup up to {id} has {missing}; {advice}")).into())
+    }
+
+    /// Moves each shard that `point` lacks back to its newest earlier copy, if there is one.
+    pub(super) async fn with_older_shards(
+        &self,
+        mut point: RestorePoint,
+        given_up: &BTreeSet<usize>,
+    ) -> Result<RestorePoint> {
+        let original = point.clone();
+        for (shard, position) in original.manifest.positions().filter(|(_, shard)| is_kept(given_up, shard)) {
+            if self.lacks(&original, shard, position).await?
+                && let Some(older) = self.newest_copy(&original, shard).await?
+            {
+                let until = format_time(older.until_us.unwrap_or_default());
+                eprintln!("warning: shard {} is restored only up to {until}", position.name());
+                let (ordinal, confined) = (position.ordinal, position.confined.clone());
+                point.manifest.shards.remove(shard);
+                point.manifest.others.insert(shard.clone(), Shard { ordinal, confined, ..older });
+            }
+        }
+        Ok(point)
+    }
+
+    /// Returns the newest position that any chain has of a shard before `point`.
+    async fn newest_copy(&self, point: &RestorePoint, shard: &str) -> Result<Option<Shard>> {
+        let mut copies = Vec::new();
+        for repository in &self.repositories {
+            let mut found = None;
+            for chain in repository.newest_first().await? {
+                let mut backups = read_intact(repository, &chain, repository.objects.folders(&chain).await?);
+                while let Some(backup) = backups.try_next().await? {
+                    if backup.cluster == point.manifest.cluster && backup.until_us <= point.until_us() {
+                        found = backup.shards.get(shard).map(|copy| copy.older_position(backup.until_us)).or(found);
+                    }
+                }
+                if found.is_some() {
+                    break;
+                }
+            }
+            copies.extend(found);
+        }
+        Ok(copies.into_iter().max_by_key(|copy| (copy.term, copy.index, copy.until_us)))
+    }
+}
