@@ -132,6 +132,8 @@ bugs! {
     PartMissingLooksComplete = "part-missing-looks-complete";
     /// An isolated office ignores strict mode.
     StrictIgnored = "strict-ignored";
+    /// Only a shard with a home office waits for a second site.
+    FinalAckFollowsHome = "final-ack-follows-home";
     /// A node sends a router that links again only the revocations that follow, and skips those it has missed.
     DifferenceSkippedOnRelink = "difference-skipped-on-relink";
     /// A node does not send routers the revocations that it received in a snapshot.

@@ -1,6 +1,7 @@
 //! Decides where replicas and leaders should be, as pure functions of the cluster view.
 
 mod candidates;
+pub mod durability;
 mod forming;
 mod home_slots;
 mod leaderless;

@@ -9,6 +9,7 @@ use hansard_domain::{
     ShardId,
     limits::MAX_VOTERS,
     meta::{MetaAction, MetaView},
+    placement::durability::meta_seats,
 };
 use hansard_proto::{cluster::v1 as wire, convert::bytes};
 
@@ -24,14 +25,6 @@ use crate::{
 pub(super) struct Candidate {
     pub(super) id: u64,
     pub(super) site: String,
-}
-
-/// Returns the target number of voters for a cluster of this size. In a smaller cluster, all nodes vote.
-fn seats(nodes: usize) -> usize {
-    match nodes {
-        0..5 => 3,
-        _ => 5,
-    }
 }
 
 /// Returns the next voters of `meta`, with at most one voter added or removed, or `None` if nothing should change now.
@@ -50,7 +43,7 @@ pub(super) fn next_voters(
         *seated.entry(&voter.site).or_default() += 1;
     }
     let at = |site: &str| seated.get(site).copied().unwrap_or(0);
-    let seats = seats(active.len());
+    let seats = meta_seats(active.iter().map(|node| node.site.as_str()));
     let best = active
         .iter()
         .filter(|node| is_ready(node.id) && !voters.contains(&node.id))

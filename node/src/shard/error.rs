@@ -34,9 +34,10 @@ pub enum ProposeError {
          reconnects"
     )]
     LeaseExpired,
-    /// Not proposed, because the shard's office is isolated and in strict mode.
+    /// Not proposed, because the shard's office is in strict mode and cannot replicate to another site.
     #[error(
-        "the office {office} is isolated and in strict mode, so its rooms accept no changes until the link is back"
+        "the office {office} is in strict mode, and cannot store this room at a second site: its link, or the nodes \
+         with the off-site replicas, must return first"
     )]
     NoOffSiteCopy {
         /// The office's site.

@@ -69,7 +69,7 @@ impl ShardHandle {
         rules: Arc<Rules>,
     ) -> ShardHandle {
         let replica = guard.replica.clone();
-        let proposals = Proposals::start(&replica, seams.clone(), pacer, Some(guard.clone()));
+        let proposals = Proposals::start(&replica, seams.clone(), pacer, guard.clone());
         let people = People::new(store.clone());
         let (refusals, permits, room_policy) = (Arc::default(), Arc::default(), Arc::default());
         let sampling_key = Arc::default();

@@ -9,6 +9,7 @@ use hansard_failpoint::{self as failpoint, Point};
 use tokio::sync::watch;
 
 use super::error::{MembershipError, ProposeError};
+use super::office::home_guard::HomeGuard;
 use super::propose::batch::Seams;
 use super::propose::proposer::Proposals;
 use super::replica::Replica;
@@ -30,8 +31,11 @@ impl Deref for MetaShard {
 }
 
 impl MetaShard {
-    pub(super) fn start(replica: Replica, seams: Seams, view: watch::Receiver<Arc<MetaView>>) -> MetaShard {
-        let proposals = Proposals::start(&replica, seams, Arc::default(), None);
+    #[expect(clippy::disallowed_methods, reason = "the job `beyond`")]
+    pub(super) fn start(guard: Arc<HomeGuard>, seams: Seams, view: watch::Receiver<Arc<MetaView>>) -> MetaShard {
+        let replica = guard.replica.clone();
+        let proposals = Proposals::start(&replica, seams, Arc::default(), guard.clone());
+        tokio::spawn(guard.release_responses());
         MetaShard { replica, proposals, view }
     }
 

@@ -378,14 +378,14 @@ impl ShardHost {
             (Consensus { group, progress, admission, names, ticks: peers.ticks }, clocks.clock().clone());
         let replica = Replica::start(shard, consensus, store, detector, readers, clock, tuning.clone());
         let seams = Seams { clocks: clocks.clone(), entropy: entropy.clone() };
+        let guard = HomeGuard::new(replica, self.lease.clone(), peers.detector().clone());
         Ok(if shard == ShardId::META {
             tokio::spawn(self.rules.clone().follow(view.clone()));
             self.lease.follow(view.clone());
             peers.confinement.follow(view.clone());
-            Hosted::Meta(MetaShard::start(replica, seams, view))
+            Hosted::Meta(MetaShard::start(guard, seams, view))
         } else {
             let (store, pacer, rules) = (self.seams.store.clone(), self.pacer.clone(), self.rules.clone());
-            let guard = HomeGuard::new(replica, self.lease.clone(), peers.detector().clone());
             let handle = ShardHandle::new(guard, seams, store, pacer, rules);
             handle.start_jobs();
             Hosted::Rooms(handle)

@@ -11,8 +11,9 @@ use hansard_proto::convert::timestamp_s;
 use hansard_runtime::{Clock, Moment};
 
 use crate::shard::handle::ShardHandle;
-use crate::shard::office::home_guard::{OfficeTerms, OffsiteStatus};
+use crate::shard::office::home_guard::OfficeTerms;
 use crate::shard::office::lease::{between, micros, silence};
+use crate::shard::office::replica_sites::OffsiteStatus;
 
 /// How often a shard with a home office checks its connectivity.
 pub(crate) const PERIOD: Duration = Duration::from_millis(200);
@@ -126,7 +127,7 @@ impl ShardHandle {
             tracker.take_if(|tracker: &mut OffsiteLag| tracker.term != leads.term || pause != PERIOD);
             if tracker.is_none() {
                 self.guard.offsite_is_stuck.store(false, Ordering::Relaxed);
-                self.guard.is_blocked.store(false, Ordering::Relaxed);
+                self.guard.is_blocked.store(leads.serving && self.guard.lacks_required_site(), Ordering::Relaxed);
             }
             let due = match terms {
                 Ok(Some(terms)) => {

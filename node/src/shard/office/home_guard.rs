@@ -1,6 +1,6 @@
-//! Enforces a home office's conditions on a shard's leader: it proposes only while the lease is valid, and acknowledges
-//! only entries that have reached an off-site replica. Neither condition applies to a shard without a home office, but
-//! a shard that was just failed over must wait for its voters.
+//! Decides when a shard's leader may propose, and whether its acks are final. A shard with a home office proposes only
+//! while the lease is valid, and one that was just failed over waits for its voters. In every shard, an ack is final
+//! only once its entry is at two sites, unless the operators chose a single site.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
@@ -8,11 +8,13 @@ use std::time::Duration;
 
 use hansard_domain::bug::{self, Bug};
 use hansard_domain::office::{self, OfficeState};
-use hansard_domain::read;
+use hansard_domain::placement::durability::{is_strict, needs_two_sites};
+use hansard_domain::{ShardId, read};
 use openraft::async_runtime::watch::WatchReceiver;
 
 use super::lease::{Inherited, LeaseState, OfficeLease};
 use super::offsite_ack::{OffsiteProgress, POLL_INTERVAL, PendingResponses, ProvisionalIndex};
+use super::replica_sites::{self, OffsiteStatus};
 use crate::raft::Detector;
 use crate::shard::error::{ProposeError, UNREADABLE};
 use crate::shard::replica::Replica;
@@ -24,7 +26,11 @@ const TOO_MANY_PENDING: ProposeError = ProposeError::Overloaded { retry_after: D
 
 const OFFSITE_TIMEOUT: ProposeError = ProposeError::Unknown { reason: "timed out waiting for an off-site replica" };
 
-/// Enforces the lease and off-site acks for one replica of a room shard.
+/// How long an ack of a shard without a home office waits for a second site that is reachable but makes no progress.
+/// One failed process may delay messages by at most 3 seconds.
+const SECOND_SITE_PATIENCE: Duration = Duration::from_secs(2);
+
+/// Enforces the lease and off-site acks for one replica.
 pub(in crate::shard) struct HomeGuard {
     pub(in crate::shard) replica: Replica,
     pub(in crate::shard) lease: Arc<OfficeLease>,
@@ -33,7 +39,7 @@ pub(in crate::shard) struct HomeGuard {
     /// Whether the off-site replicas are reachable but have accepted nothing for too long, as when their disks are
     /// full.
     pub(in crate::shard) offsite_is_stuck: AtomicBool,
-    /// Whether the office is isolated and in strict mode. Atomic because every send reads it.
+    /// Whether the shard is strict, and cannot replicate to another site. Atomic because every send reads it.
     pub(in crate::shard) is_blocked: AtomicBool,
     detector: Arc<Detector>,
     /// The term in which this replica, as leader, found no office state in its rows. Only a leader writes that state,
@@ -42,6 +48,8 @@ pub(in crate::shard) struct HomeGuard {
     /// Whether the shard had a home office at the last check. Atomic because every send reads it.
     has_home: AtomicBool,
     inherited: Mutex<Option<Inherited>>,
+    /// The index at which the second site exceeded [`SECOND_SITE_PATIENCE`]. Acks wait again once it advances.
+    stalled_at: Mutex<Option<u64>>,
 }
 
 /// The current office settings and state of a shard that has a home office.
@@ -53,15 +61,6 @@ pub(in crate::shard) struct OfficeTerms {
     /// The revision of `meta` that these settings come from.
     pub(in crate::shard) revision: u64,
     pub(in crate::shard) state: OfficeState,
-}
-
-/// The leader's view of the off-site replicas.
-#[derive(Clone, Copy, Default)]
-pub(in crate::shard) struct OffsiteStatus {
-    /// The highest log index that any off-site replica has on disk.
-    pub(in crate::shard) index: u64,
-    /// Whether any off-site replica's node is reachable.
-    pub(in crate::shard) is_reachable: bool,
 }
 
 impl HomeGuard {
@@ -79,6 +78,7 @@ impl HomeGuard {
             no_home_term,
             has_home,
             inherited,
+            stalled_at: Mutex::default(),
         })
     }
 
@@ -87,6 +87,9 @@ impl HomeGuard {
     /// # Errors
     /// Fails if this node is fenced, or its rows cannot be read.
     pub(in crate::shard) fn terms(&self) -> Result<Option<OfficeTerms>, ProposeError> {
+        if self.replica.id() == ShardId::META {
+            return Ok(None);
+        }
         let (view, leads) = (self.lease.view(), self.replica.leads());
         if self.lease.is_fenced(&view) {
             return Err(ProposeError::LeaseExpired);
@@ -166,33 +169,54 @@ impl HomeGuard {
     /// Checks that a user's request may be accepted. This check is cheap while the office is connected, and the
     /// proposer checks again.
     pub(in crate::shard) fn admits(&self) -> Result<(), ProposeError> {
-        if !self.has_home.load(Ordering::Relaxed) {
-            return Ok(());
-        }
         if self.is_blocked.load(Ordering::Relaxed) {
             return Err(ProposeError::NoOffSiteCopy { office: self.lease.site().to_owned() });
         }
         if self.pending.is_full() {
             return Err(TOO_MANY_PENDING);
         }
-        if self.lease.can_reach_meta() { Ok(()) } else { self.may_propose() }
+        if !self.has_home.load(Ordering::Relaxed) || self.lease.can_reach_meta() { Ok(()) } else { self.may_propose() }
     }
 
     /// Returns how much of the log has the off-site replica that a final ack needs, or `None` if this replica can no
     /// longer determine that.
     pub(in crate::shard) fn offsite_progress(&self) -> Option<OffsiteProgress> {
-        let progress = match self.terms().ok()? {
+        let progress = match (self.terms().ok()?, replica_sites::committing_site(&self.replica)) {
             // A retry gets its response from the rows, which may exist on this node only.
             _ if self.awaits_voters() => OffsiteProgress { index: 0, allows_provisional: false },
-            Some(terms) => {
-                let offsite = self.offsite(&terms.site)?;
+            (Some(terms), site) if site.as_ref().is_none_or(|site| *site == terms.site) => {
+                let (offsite, index) = replica_sites::progress(&self.replica, &self.detector, &terms.site)?;
                 let allows_provisional = !terms.offsite_ack || (!terms.strict && self.is_isolated(&terms, offsite));
-                OffsiteProgress { index: offsite.index, allows_provisional }
+                OffsiteProgress { index, allows_provisional }
             }
-            None => OffsiteProgress { index: u64::MAX, allows_provisional: false },
+            (_, Some(site)) if self.needs_second_site(&site) => {
+                let (offsite, index) = replica_sites::progress(&self.replica, &self.detector, &site)?;
+                let can_replicate = offsite.is_reachable && *self.stalled_at.lock() != Some(index);
+                OffsiteProgress { index, allows_provisional: !can_replicate && !self.is_strict_at(&site) }
+            }
+            _ => OffsiteProgress { index: u64::MAX, allows_provisional: false },
         };
         self.provisional_index.clear_through(progress.index);
         Some(progress)
+    }
+
+    /// The members count too, because this node's view of `meta` may not have the second site yet.
+    fn needs_second_site(&self, site: &str) -> bool {
+        let view = self.lease.view();
+        let is_intended = || view.place(self.replica.id()).is_some_and(|place| needs_two_sites(&view, place));
+        (replica_sites::has_member_outside(&self.replica, site) || is_intended()) && !bug::is(Bug::FinalAckFollowsHome)
+    }
+
+    fn is_strict_at(&self, site: &str) -> bool {
+        let view = self.lease.view();
+        view.place(self.replica.id()).is_some_and(|place| is_strict(&view, place, site))
+    }
+
+    /// Whether this replica leads a shard whose majority is in a strict office, and reaches no replica outside it.
+    pub(in crate::shard) fn lacks_required_site(&self) -> bool {
+        replica_sites::committing_site(&self.replica)
+            .filter(|site| self.is_strict_at(site) && self.needs_second_site(site))
+            .is_some_and(|site| self.offsite(&site).is_some_and(|offsite| !offsite.is_reachable))
     }
 
     /// Whether off-site replication is currently impossible. The audit log must first have recorded the isolation. The
@@ -205,16 +229,7 @@ impl HomeGuard {
     /// Returns the status of the members outside `site`, whether voters or not, including this replica. Returns `None`
     /// if this replica is not the leader.
     pub(in crate::shard) fn offsite(&self, site: &str) -> Option<OffsiteStatus> {
-        let group = &self.replica.inner.group;
-        let members = group.server_metrics().borrow_watched().membership_config.clone();
-        let data = group.data_metrics();
-        let data = data.borrow_watched();
-        let (matched, mut offsite) = (data.replication.as_ref()?, OffsiteStatus::default());
-        for (id, _) in members.nodes().filter(|(_, member)| member.site != site) {
-            offsite.index = offsite.index.max(matched.get(id).and_then(Option::as_ref).map_or(0, |at| at.index));
-            offsite.is_reachable |= id == group.node_id() || !self.detector.lost(*id);
-        }
-        Some(offsite)
+        replica_sites::progress(&self.replica, &self.detector, site).map(|(offsite, _)| offsite)
     }
 
     /// Waits until the log up to `index` may be acknowledged. `responses` is the number of writers that are waiting.
@@ -227,10 +242,22 @@ impl HomeGuard {
             return Ok(());
         }
         if progress.index < index && !progress.allows_provisional {
-            let wait = self.pending.add(index, responses);
+            let mut wait = self.pending.add(index, responses);
             // The entry may have been replicated between the check above and joining the queue.
             self.pending.release(self.offsite_progress());
-            let waited = tokio::time::timeout(self.replica.inner.tuning.propose_timeout, wait).await;
+            let released = async {
+                let mut reached = progress.index;
+                loop {
+                    if let Ok(released) = tokio::time::timeout(SECOND_SITE_PATIENCE, &mut wait).await {
+                        return released;
+                    }
+                    *self.stalled_at.lock() = Some(reached);
+                    let now = self.offsite_progress();
+                    reached = now.map_or(reached, |now| now.index);
+                    self.pending.release(now);
+                }
+            };
+            let waited = tokio::time::timeout(self.replica.inner.tuning.propose_timeout, released).await;
             progress = waited.ok().and_then(Result::ok).ok_or(OFFSITE_TIMEOUT)?;
         }
         if progress.index < index {

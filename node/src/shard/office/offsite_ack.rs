@@ -2,7 +2,7 @@
 //! wait as provisional (ADR 36). Commits, followers and the proposer do not wait.
 
 use std::collections::BTreeMap;
-use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::atomic::{AtomicU64, AtomicUsize, Ordering};
 use std::time::Duration;
 
 use hansard_domain::bug::{self, Bug};
@@ -50,6 +50,8 @@ impl ProvisionalIndex {
 #[derive(Default)]
 pub(in crate::shard) struct PendingResponses {
     waiting: Mutex<Waiting>,
+    /// The number of responses in `waiting`. Atomic because every send reads it.
+    responses: AtomicUsize,
     pub(super) became_non_empty: Notify,
 }
 
@@ -58,12 +60,11 @@ struct Waiting {
     /// Maps (log index, arrival order) to the number of responses and the sender that releases them.
     entries: BTreeMap<(u64, u64), (usize, oneshot::Sender<OffsiteProgress>)>,
     arrivals: u64,
-    responses: usize,
 }
 
 impl PendingResponses {
     pub(in crate::shard) fn count(&self) -> usize {
-        self.waiting.lock().responses
+        self.responses.load(Ordering::SeqCst)
     }
 
     pub(super) fn is_full(&self) -> bool {
@@ -73,10 +74,11 @@ impl PendingResponses {
     pub(in crate::shard) fn add(&self, index: u64, responses: usize) -> oneshot::Receiver<OffsiteProgress> {
         let (sender, wait) = oneshot::channel();
         let mut waiting = self.waiting.lock();
+        self.responses.fetch_add(responses, Ordering::SeqCst);
         if waiting.entries.is_empty() {
             self.became_non_empty.notify_one();
         }
-        (waiting.arrivals, waiting.responses) = (waiting.arrivals + 1, waiting.responses + responses);
+        waiting.arrivals += 1;
         let key = (index, waiting.arrivals);
         waiting.entries.insert(key, (responses, sender));
         wait
@@ -92,7 +94,7 @@ impl PendingResponses {
                 break;
             }
             let (responses, sender) = first.remove();
-            waiting.responses -= responses;
+            self.responses.fetch_sub(responses, Ordering::SeqCst);
             if let (Some(true), Some(progress)) = (is_replicated, progress) {
                 // The waiter may have given up.
                 let _ = sender.send(progress);

@@ -54,13 +54,13 @@ impl<T: Item> Clone for Proposals<T> {
 }
 
 impl<T: Item> Proposals<T> {
-    /// Starts the proposer of `replica`, which exits when its last handle is dropped. `meta` has no `guard`.
+    /// Starts the proposer of `replica`, which exits when its last handle is dropped.
     #[expect(clippy::disallowed_methods, reason = "ends with the replica")]
     pub(in crate::shard) fn start(
         replica: &Replica,
         seams: Seams,
         pacer: Arc<Pacer>,
-        guard: Option<Arc<HomeGuard>>,
+        guard: Arc<HomeGuard>,
     ) -> Proposals<T> {
         let (handle, queue) = queue();
         let proposer = Proposer {
@@ -132,7 +132,7 @@ struct Proposer {
     leadership: watch::Receiver<Leadership>,
     seams: Seams,
     pacer: Arc<Pacer>,
-    guard: Option<Arc<HomeGuard>>,
+    guard: Arc<HomeGuard>,
     timeout: Duration,
     in_flight: Arc<Semaphore>,
     /// Each entry holds a read lock until it finishes, so the write lock quiesces the shard.
@@ -206,7 +206,7 @@ impl Proposer {
             Err(error) => return fail_all::<T>(responders, &error),
         };
         // The lease is checked after stamping, so that no entry is dated later than the lease's expiry.
-        match self.guard.as_ref().map_or(Ok(()), |guard| guard.may_propose()) {
+        match self.guard.may_propose() {
             Ok(()) => {}
             // Report an unknown outcome, because some commands may be retries of committed ones, which only the rows
             // show.
@@ -227,7 +227,7 @@ impl Proposer {
             // Release the slot now: the next entry need not wait for this one's off-site replication.
             drop((guards, in_flight_guard));
             if let Some(applied) = applied {
-                applied.respond(guard.as_deref()).await;
+                applied.respond(&guard).await;
             }
         };
         tokio::spawn(finish);
@@ -261,15 +261,14 @@ struct AppliedEntry<T: Item> {
 }
 
 impl<T: Item> AppliedEntry<T> {
-    /// Sends the outcomes, after any off-site replication that the shard's home office requires.
-    async fn respond(self, guard: Option<&HomeGuard>) {
+    /// Sends the outcomes, after any off-site replication that they need.
+    async fn respond(self, guard: &HomeGuard) {
         let AppliedEntry { index, outcomes, responders } = self;
         assert!(outcomes.len() >= responders.len(), "each command has one outcome");
         let is_repeat = |of: &T::Outcome| {
             matches!(<dyn Any>::downcast_ref::<Outcome>(of), Some(Outcome::Committed { repeated: true, .. }))
         };
-        if let Some(guard) = guard
-            && !(bug::is(Bug::RetrySkipsOffsite) && outcomes.iter().all(is_repeat))
+        if !(bug::is(Bug::RetrySkipsOffsite) && outcomes.iter().all(is_repeat))
             && let Err(error) = guard.wait_for_offsite(index, responders.len()).await
         {
             return fail_all::<T>(responders, &error);
