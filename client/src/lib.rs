@@ -37,6 +37,7 @@ mod heartbeat;
 mod hooks;
 mod id;
 mod imports;
+mod layout;
 mod messages;
 mod nearest;
 mod operators;

@@ -124,10 +124,13 @@ impl Client {
 
     /// Advances the current user's read mark, which never moves back. Returns its resulting position.
     pub async fn mark_read(&self, room: &str, seq: u64) -> Result<u64, ClientError> {
+        Ok(self.mark_read_response(room, seq).await?.seq)
+    }
+
+    /// Like [`Client::mark_read`], and also returns whether the mark is provisional.
+    pub async fn mark_read_response(&self, room: &str, seq: u64) -> Result<MarkReadResponse, ClientError> {
         let request = MarkReadRequest { request_id: self.request_id().to_string(), room: room.to_owned(), seq };
-        let response: MarkReadResponse =
-            self.call("hansard.v1.MessageService/MarkRead", &request, Some(&request.request_id)).await?;
-        Ok(response.seq)
+        self.call("hansard.v1.MessageService/MarkRead", &request, Some(&request.request_id)).await
     }
 
     /// Marks the replies in the current user's inbox as read up to `seq`, for one thread or, if `root_seq` is 0, for

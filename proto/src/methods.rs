@@ -154,6 +154,10 @@ macro_rules! with_methods {
             MoveReplicaRequest: Any, Small, Router;
             RebalanceShardRequest: Any, Small, Router;
             AddShardsRequest: Any, Small, Router;
+            CancelShardsRequest: Any, Small, Router;
+            SetShardRequest: Any, Small, Router;
+            RemoveOfficeRequest: Any, Small, Router;
+            PreviewLayoutRequest: Any, List, Meta;
             SetShardWeightRequest: Any, Small, Router;
             RescueOfficeRequest: Any, Small, Router;
             DeclareShardLostRequest: Any, Small, Router;

@@ -80,7 +80,8 @@ pub const META_UNHEARD: &str = "META_UNHEARD";
 pub const RESCUE_UNDER_WAY: &str = "RESCUE_UNDER_WAY";
 /// The new room belongs in a confined shard that is not open yet. The request had no effect.
 pub const SHARDS_FORMING: &str = "SHARDS_FORMING";
-/// The room's office is isolated and in strict mode. The request had no effect; retry with the same request id.
+/// The room's office is in strict mode, and reaches no off-site replica. The request had no effect; retry with the same
+/// request id.
 pub const NO_OFF_SITE_COPY: &str = "NO_OFF_SITE_COPY";
 /// No room can be created with this id, because its shard had a forced failover. The request had no effect, and routers
 /// retry with the next id.

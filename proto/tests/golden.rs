@@ -120,8 +120,10 @@ fn call_and_reply_frames_match_golden_files() {
         ))),
     };
     check("reply_status", &server_frame(v1::connect_response::Frame::Reply(failed)));
-    let done =
-        v1::Reply { id: 7, outcome: Some(v1::reply::Outcome::Body(any::pack(&v1::MarkReadResponse { seq: 3 }))) };
+    let done = v1::Reply {
+        id: 7,
+        outcome: Some(v1::reply::Outcome::Body(any::pack(&v1::MarkReadResponse { seq: 3, provisional: false }))),
+    };
     check("reply_body", &server_frame(v1::connect_response::Frame::Reply(done)));
 }
 

@@ -55,7 +55,9 @@ fn for_reason(name: &str) -> Option<&'static str> {
         }
         reason::STORAGE_FULL => "the cluster's disks are nearly full: contact an operator",
         reason::LEASE_OVER | reason::META_UNHEARD => "an office is isolated: see `hansard cluster status`",
-        reason::NO_OFF_SITE_COPY => "the office is isolated and in strict mode: see `hansard cluster status`",
+        reason::NO_OFF_SITE_COPY => {
+            "the office is in strict mode, and its link or its off-site replicas are down: see `hansard cluster status`"
+        }
         reason::SHARDS_FORMING => "`hansard cluster status` shows what the forming shards wait for",
         reason::RESCUE_UNDER_WAY => "a forced failover is in progress: see `hansard cluster status`",
         _ => return None,

@@ -301,6 +301,8 @@ pub(crate) struct ClusterArgs {
     pub(crate) options: ConnectArgs,
     #[command(flatten)]
     pub(crate) repeat: RetryArgs,
+    #[command(flatten)]
+    pub(crate) preview: super::layout::PreviewArgs,
     #[command(subcommand)]
     pub(crate) command: ClusterCommand,
 }
@@ -312,14 +314,16 @@ pub(crate) enum ClusterCommand {
     Status,
     /// Forecast storage use and cost from the measured growth.
     Forecast(ForecastArgs),
-    /// Activate a standby node, so that it receives its share of the replicas.
+    /// Activate a standby node, so that it receives its share of the replicas, or cancel a decommission.
     Join {
         /// The node's id or name.
         node: String,
     },
     /// Move all replicas off a node, then permanently remove it from the cluster.
     ///
-    /// WARNING: this cannot be undone. The node can never start again with its current data directory.
+    /// `cluster join` cancels the removal while the node is still decommissioning.
+    ///
+    /// WARNING: once it is decommissioned, the node can never start again with its current data directory.
     Decommission {
         /// The node's id or name.
         node: String,
@@ -345,12 +349,12 @@ pub(crate) enum ClusterCommand {
         /// The shard's id or name [default: all pinned shards].
         shard: Option<String>,
     },
-    /// Add shards, or set their share of new rooms and users.
+    /// Add shards, or change their home, their sites or their share of new rooms and users.
     #[command(subcommand)]
     Shards(super::shards::ShardsCommand),
     /// List the offices, their settings, and how many of their shards have finished moving there.
     Offices,
-    /// Configure an office.
+    /// Configure or remove an office.
     #[command(subcommand)]
     Office(OfficeCommand),
     /// Fail over a destroyed office's shards to their off-site replicas. Can lose data.

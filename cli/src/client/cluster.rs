@@ -2,19 +2,26 @@
 
 use hansard_client::{
     Client, look_at_cluster,
-    v1::{GetClusterStatusResponse, Node, NodeState, Shard},
+    v1::{self, GetClusterStatusResponse, Node, NodeState, Shard, preview_layout_request::Change},
 };
 use hansard_domain::level::PLACEMENT_ORDERS;
 use hansard_domain::limits::{CROWDED_NODES, MAX_NODES};
 use prost_types::Timestamp;
 
 use super::args::ClusterCommand;
+use super::layout::{self, PreviewArgs};
+use super::shards::ShardsCommand;
 use super::{failover, forecast, offices, operator, shards};
 use crate::connect::{ConnectArgs, RetryArgs};
 use crate::exit::Failure;
 use crate::output::{Output, print, render};
 
-pub(crate) async fn run(options: &ConnectArgs, repeat: &RetryArgs, command: ClusterCommand) -> anyhow::Result<()> {
+pub(crate) async fn run(
+    options: &ConnectArgs,
+    repeat: &RetryArgs,
+    preview: PreviewArgs,
+    command: ClusterCommand,
+) -> anyhow::Result<()> {
     // Try without a session first. A session needs a quorum of `meta`, and the status matters most when that quorum is
     // lost.
     if matches!(command, ClusterCommand::Status)
@@ -23,6 +30,11 @@ pub(crate) async fn run(options: &ConnectArgs, repeat: &RetryArgs, command: Clus
         return show(options.output, &status);
     }
     let client = repeat.with(options.connect().await?);
+    match layout_change(&client, &command).await? {
+        change if preview.dry_run => return layout::dry_run(&client, options.output, change).await,
+        Some(change) => layout::confirm(&client, change, preview.yes).await?,
+        None => {}
+    }
     let outcome = match command {
         ClusterCommand::Status => {
             let status = client.cluster_status().await?;
@@ -31,7 +43,17 @@ pub(crate) async fn run(options: &ConnectArgs, repeat: &RetryArgs, command: Clus
         ClusterCommand::Forecast(args) => {
             return forecast::show(options.output, &client.measure_cluster().await?.shards, &args).await;
         }
-        ClusterCommand::Shards(command) => shards::run(&client, command).await?,
+        ClusterCommand::Shards(ShardsCommand::Add(args)) => shards::add(&client, &args).await?,
+        ClusterCommand::Shards(ShardsCommand::Cancel) => {
+            ("cancelled the shards that were still forming".to_owned(), render::object(&client.cancel_shards().await?)?)
+        }
+        ClusterCommand::Shards(ShardsCommand::Set(args)) => {
+            return operator::show(&client, options, &[client.set_shard(args.change()).await?]).await;
+        }
+        ClusterCommand::Shards(ShardsCommand::Weight { shard, weight }) => {
+            let response = client.set_shard_weight(&shard, weight).await?;
+            (format!("shard {shard} has weight {weight}"), render::object(&response)?)
+        }
         ClusterCommand::Offices => return offices::show(options.output, &client.cluster_status().await?),
         ClusterCommand::Office(command) => {
             let approval = offices::request(&client, command).await?;
@@ -100,6 +122,36 @@ pub(crate) async fn run(options: &ConnectArgs, repeat: &RetryArgs, command: Clus
         Output::Table => print::line(&outcome.0),
         Output::Json => print::line(&serde_json::to_string(&outcome.1)?),
     }
+}
+
+/// Returns the request with which a command would change the layout, if it does.
+async fn layout_change(client: &Client, command: &ClusterCommand) -> anyhow::Result<Option<Change>> {
+    let request_id = String::new();
+    Ok(Some(match command {
+        ClusterCommand::Join { node } => {
+            Change::JoinNode(v1::JoinNodeRequest { request_id, node: node_id(client, node).await? })
+        }
+        ClusterCommand::Decommission { node } => {
+            Change::DecommissionNode(v1::DecommissionNodeRequest { request_id, node: node_id(client, node).await? })
+        }
+        ClusterCommand::Transfer { shard, to } => {
+            let to_node = node_id(client, to).await?;
+            Change::TransferLeader(v1::TransferLeaderRequest { request_id, shard: shard.clone(), to_node })
+        }
+        ClusterCommand::Move { shard, from, to } => {
+            let (from_node, to_node) = (node_id(client, from).await?, node_id(client, to).await?);
+            Change::MoveReplica(v1::MoveReplicaRequest { request_id, shard: shard.clone(), from_node, to_node })
+        }
+        ClusterCommand::Rebalance { shard } => {
+            Change::RebalanceShard(v1::RebalanceShardRequest { request_id, shard: shard.clone().unwrap_or_default() })
+        }
+        ClusterCommand::Shards(command) => return Ok(shards::layout_change(command)),
+        ClusterCommand::Office(command) => offices::layout_change(client, command).await?,
+        ClusterCommand::Rescue(args) => {
+            Change::RescueOffice(v1::RescueOfficeRequest { request_id, rescue: Some(args.failover()) })
+        }
+        _ => return Ok(None),
+    }))
 }
 
 /// Resolves a node id or name to the node's id.
@@ -240,6 +292,7 @@ pub(crate) fn show(output: Output, status: &GetClusterStatusResponse) -> anyhow:
         ],
         rows,
     )?;
+    status.survival.iter().flat_map(layout::status_lines).try_for_each(|line| print::line(&line))?;
     shards::status_lines(status).iter().try_for_each(|line| print::line(line))?;
     super::links::show(status)
 }

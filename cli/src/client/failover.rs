@@ -20,6 +20,12 @@ pub(crate) struct FailoverArgs {
     gone: bool,
 }
 
+impl FailoverArgs {
+    pub(super) fn failover(&self) -> Rescue {
+        Rescue { office: self.office.clone(), gone: self.gone }
+    }
+}
+
 #[derive(Debug, Args)]
 pub(crate) struct DeclareLostArgs {
     /// The shard's number, as `hansard cluster status` shows it.

@@ -3,7 +3,7 @@
 use anyhow::Context;
 use hansard_client::{
     Client, Draft,
-    v1::{Commit, MarkReadResponse, RoomFilter},
+    v1::{Commit, RoomFilter},
 };
 use prost_types::Timestamp;
 use tokio::io::{AsyncBufReadExt, BufReader};
@@ -130,7 +130,8 @@ pub(crate) async fn mark_unread(args: &MarkUnreadArgs) -> anyhow::Result<()> {
 pub(crate) async fn read(args: &ReadArgs) -> anyhow::Result<()> {
     let client = args.repeat.with(args.options.connect().await?);
     let room = room_id(&client, &args.room).await?;
-    let seq = client.mark_read(&room, args.seq).await?;
+    let response = client.mark_read_response(&room, args.seq).await?;
+    let seq = response.seq;
     // The CLI shows thread replies among the room's messages, so mark the replies as read too. Clusters that run
     // earlier releases report no unread replies.
     if client
@@ -143,7 +144,7 @@ pub(crate) async fn read(args: &ReadArgs) -> anyhow::Result<()> {
         client.mark_replies_read(&room, 0, seq).await?;
     }
     match args.options.output {
-        Output::Json => render::message(&MarkReadResponse { seq }),
+        Output::Json => render::message(&response),
         Output::Table => print::line(&format!("read up to {seq}")),
     }
 }

@@ -18,6 +18,7 @@ mod groups;
 mod history;
 mod hooks;
 mod isolation;
+mod layout;
 mod links;
 mod messages;
 mod offices;
@@ -184,7 +185,7 @@ pub(crate) async fn run(command: ClientCommand) -> Result<Exit> {
         ClientCommand::Policy(args) => policy::run(args).await,
         ClientCommand::Contact(args) => policy::contact(args).await,
         ClientCommand::Operator(args) => operator::run(args.command).await,
-        ClientCommand::Cluster(args) => cluster::run(&args.options, &args.repeat, args.command).await,
+        ClientCommand::Cluster(args) => cluster::run(&args.options, &args.repeat, args.preview, args.command).await,
     }?;
     Ok(Exit::Ok)
 }

@@ -1,11 +1,14 @@
-//! `hansard cluster office set` and `hansard cluster offices`.
+//! `hansard cluster office` and `hansard cluster offices`.
 
 use std::time::Duration;
 
 use clap::{Args, Subcommand, ValueEnum};
 use hansard_client::Client;
-use hansard_client::v1::{Act, GetClusterStatusResponse, HomeForm, Office, Shard};
+use hansard_client::v1::{
+    Act, GetClusterStatusResponse, HomeForm, Office, RemoveOfficeRequest, Shard, preview_layout_request::Change,
+};
 use hansard_proto::convert::duration;
+use hansard_proto::v1::SetOfficeRequest;
 
 use super::isolation;
 use crate::exit::Failure;
@@ -25,6 +28,13 @@ pub(crate) enum OfficeCommand {
     /// WARNING: unless --strict is true, messages acknowledged while the office is isolated have no off-site copy. They
     /// can be lost if the office is destroyed before it reconnects.
     Set(SetArgs),
+    /// Remove a closed office. Its remaining shards are spread over the other sites.
+    ///
+    /// Decommission the office's nodes first. Requires approval by a second operator.
+    Remove {
+        /// The office's name.
+        site: String,
+    },
 }
 
 /// The office settings to change.
@@ -69,20 +79,38 @@ enum FormName {
 
 /// Requests a change to an office's settings. Returns the approval request, if there is one.
 pub(super) async fn request(client: &Client, command: OfficeCommand) -> anyhow::Result<Option<Act>> {
-    let OfficeCommand::Set(args) = command;
+    let args = match command {
+        OfficeCommand::Set(args) => args,
+        OfficeCommand::Remove { site } => return Ok(Some(client.remove_office(&site).await?)),
+    };
     let status = client.cluster_status().await?;
     if let Some(warning) = isolation::warning(&status, &args.site) {
         eprintln!("warning: {warning}");
     }
+    Ok(client.set_office_with(requested(status, &args)?, args.strict).await?.act)
+}
+
+pub(super) async fn layout_change(client: &Client, command: &OfficeCommand) -> anyhow::Result<Change> {
+    let request_id = String::new();
+    Ok(match command {
+        OfficeCommand::Set(args) => {
+            let office = Some(requested(client.cluster_status().await?, args)?);
+            Change::SetOffice(SetOfficeRequest { request_id, office, strict: args.strict })
+        }
+        OfficeCommand::Remove { site } => Change::RemoveOffice(RemoveOfficeRequest { request_id, site: site.clone() }),
+    })
+}
+
+/// Returns all settings that the office should have.
+fn requested(status: GetClusterStatusResponse, args: &SetArgs) -> anyhow::Result<Office> {
     let existing = status.offices.into_iter().find(|office| office.site == args.site);
-    let strict = args.strict;
     let office = apply_changes(existing.unwrap_or_default(), args);
-    if office.ack_at_home && strict == Some(true) {
+    if office.ack_at_home && args.strict == Some(true) {
         return Err(
             Failure::usage("strict mode needs acks that wait for an off-site copy: use --offsite-ack true").into()
         );
     }
-    Ok(client.set_office_with(office, strict).await?.act)
+    Ok(office)
 }
 
 /// Describes the data that each ack mode puts at risk, and marks the requested mode.
@@ -99,7 +127,7 @@ pub(super) fn risks(office: &Office, strict: bool) -> String {
     )
 }
 
-fn apply_changes(before: Office, args: SetArgs) -> Office {
+fn apply_changes(before: Office, args: &SetArgs) -> Office {
     let form = args.form.map(|form| match form {
         FormName::Near => HomeForm::Near,
         FormName::Inside => HomeForm::Inside,
@@ -109,7 +137,7 @@ fn apply_changes(before: Office, args: SetArgs) -> Office {
     // Otherwise leave it unset, which means the entire lease.
     let sign_in = before.sign_in.filter(|period| before.sign_in != before.alone && period.seconds < lease.seconds);
     Office {
-        site: args.site,
+        site: args.site.clone(),
         shards: args.shards.unwrap_or(before.shards),
         form: form.map_or(before.form, i32::from),
         alone: Some(lease),

@@ -241,9 +241,9 @@ async fn list(client: &hansard_client::Client, options: &ConnectArgs, approvals:
             Some(Deed::BelieveTime(clocks)) => {
                 format!("trust the clocks, which showed {}", time(clocks.time.as_ref().map(|at| at.seconds)))
             }
-            None if approval.lost_shard.is_some() => {
-                approval.lost_shard.iter().map(super::failover::describe_loss).collect()
-            }
+            None if let Some(change) = &approval.set_shard => super::shards::describe_request(change),
+            None if !approval.remove_office.is_empty() => format!("remove office {}", approval.remove_office),
+            None if let Some(lost) = &approval.lost_shard => super::failover::describe_loss(lost),
             None => match (&approval.rescue, &approval.import_manifest) {
                 (Some(failover), _) => super::failover::describe_request(failover),
                 (None, Some(manifest)) => format!("import history from {}", render::messenger(&manifest.source)),

@@ -1,10 +1,12 @@
-//! `hansard cluster shards`: adds shards, and sets their weights.
+//! `hansard cluster shards`: adds shards, and changes their homes, sites and weights.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-use clap::{Args, Subcommand};
-use hansard_client::v1::{FormingShard, GetClusterStatusResponse, NodeState};
+use clap::{ArgGroup, Args, Subcommand};
+use hansard_client::v1::{
+    self, FormingShard, GetClusterStatusResponse, NodeState, ShardChange, preview_layout_request::Change, shard_change,
+};
 use hansard_client::{Client, ClientError};
 use hansard_domain::Refusal;
 use hansard_domain::limits::REPLICAS;
@@ -22,8 +24,15 @@ pub(crate) enum ShardsCommand {
     ///
     /// Existing rooms and users stay in their shards. If you interrupt the command, the shards still open.
     ///
-    /// WARNING: shards cannot be removed, and routers and workers of releases up to 0.3 can no longer use the cluster.
+    /// WARNING: open shards cannot be removed, and routers and workers of releases up to 0.3 can no longer use the
+    /// cluster.
     Add(AddArgs),
+    /// Cancel the addition of all shards that are not open yet.
+    Cancel,
+    /// Change a shard's home office, or the sites to which it is confined.
+    ///
+    /// Requires approval by a second operator. The shard's rooms move with it.
+    Set(SetArgs),
     /// Set a shard's share of new rooms and users.
     Weight {
         /// The shard's id or name.
@@ -41,7 +50,7 @@ pub(crate) struct AddArgs {
     /// The shards' home office [default: spread over all sites].
     #[arg(long, value_name = "SITE")]
     office: Option<String>,
-    /// Store the shards' content only at these sites, separated by commas. This cannot be changed later.
+    /// Store the shards' content only at these sites, separated by commas.
     #[arg(long, value_name = "SITES", value_delimiter = ',')]
     confined: Vec<String>,
     /// Return as soon as the request is recorded.
@@ -49,18 +58,73 @@ pub(crate) struct AddArgs {
     no_wait: bool,
 }
 
-/// Runs the command, and returns its result as text and as JSON.
-pub(super) async fn run(client: &Client, command: ShardsCommand) -> anyhow::Result<(String, Map<String, Value>)> {
-    match command {
-        ShardsCommand::Add(args) => add(client, &args).await,
-        ShardsCommand::Weight { shard, weight } => {
-            let response = client.set_shard_weight(&shard, weight).await?;
-            Ok((format!("shard {shard} has weight {weight}"), render::object(&response)?))
-        }
+/// One change to a shard.
+#[derive(Debug, Args)]
+#[command(group = ArgGroup::new("change").required(true))]
+pub(crate) struct SetArgs {
+    /// The shard's number.
+    shard: String,
+    /// Make this office the shard's home.
+    #[arg(long, value_name = "SITE", group = "change")]
+    office: Option<String>,
+    /// Remove the shard's home, and spread its voters over the sites.
+    #[arg(long, group = "change")]
+    spread: bool,
+    /// Allow a confined shard at this site too.
+    #[arg(long, value_name = "SITE", group = "change")]
+    add_site: Option<String>,
+    /// Forbid this site of a confined shard. First move the shard's voters away, or decommission their nodes.
+    #[arg(long, value_name = "SITE", group = "change")]
+    remove_site: Option<String>,
+    /// Allow a confined shard at all sites. WARNING: it cannot be confined again.
+    #[arg(long, group = "change")]
+    unconfine: bool,
+}
+
+impl SetArgs {
+    pub(super) fn change(&self) -> ShardChange {
+        use shard_change::Change::{AddSite, Home, RemoveSite, Spread, Unconfine};
+        let options = [
+            self.office.clone().map(Home),
+            self.spread.then_some(Spread(true)),
+            self.add_site.clone().map(AddSite),
+            self.remove_site.clone().map(RemoveSite),
+            self.unconfine.then_some(Unconfine(true)),
+        ];
+        ShardChange { shard: self.shard.clone(), change: options.into_iter().flatten().next() }
     }
 }
 
-async fn add(client: &Client, args: &AddArgs) -> anyhow::Result<(String, Map<String, Value>)> {
+pub(super) fn describe_request(ShardChange { shard, change }: &ShardChange) -> String {
+    match change {
+        Some(shard_change::Change::Home(site)) => format!("make {site} the home office of shard {shard}"),
+        Some(shard_change::Change::Spread(_)) => format!("remove the home office of shard {shard}"),
+        Some(shard_change::Change::AddSite(site)) => format!("allow confined shard {shard} at {site} too"),
+        Some(shard_change::Change::RemoveSite(site)) => format!("stop storing confined shard {shard} at {site}"),
+        Some(shard_change::Change::Unconfine(_)) => format!("permanently allow confined shard {shard} at ALL sites"),
+        None => format!("change shard {shard}"),
+    }
+}
+
+pub(super) fn layout_change(command: &ShardsCommand) -> Option<Change> {
+    let request_id = String::new();
+    Some(match command {
+        ShardsCommand::Add(args) => {
+            let (office, confined) = (args.office.clone().unwrap_or_default(), args.confined.clone());
+            Change::AddShards(v1::AddShardsRequest { request_id, count: args.count, office, confined })
+        }
+        ShardsCommand::Cancel => Change::CancelShards(v1::CancelShardsRequest { request_id }),
+        ShardsCommand::Set(args) => Change::SetShard(v1::SetShardRequest { request_id, change: Some(args.change()) }),
+        ShardsCommand::Weight { shard, weight } => Change::SetShardWeight(v1::SetShardWeightRequest {
+            request_id,
+            shard: shard.clone(),
+            weight: Some(*weight),
+        }),
+    })
+}
+
+/// Adds shards, and returns the result as text and as JSON.
+pub(super) async fn add(client: &Client, args: &AddArgs) -> anyhow::Result<(String, Map<String, Value>)> {
     let before = client.cluster_status().await?;
     let added = client.add_shards(args.count, args.office.as_deref().unwrap_or_default(), &args.confined).await;
     let too_few = Refusal::TooFewNodesAtSites.reason();
@@ -100,6 +164,7 @@ async fn add(client: &Client, args: &AddArgs) -> anyhow::Result<(String, Map<Str
         tokio::time::sleep(POLL_INTERVAL).await;
     };
     let text = match (forming, opened.is_empty()) {
+        (0, true) if !shown.is_empty() => anyhow::bail!("an operator cancelled the addition before a shard opened"),
         (0, true) => "an earlier attempt has already opened the shards".to_owned(),
         (0, false) => format!("opened shards: {}", opened.join(", ")),
         _ => format!("forming shards: {forming}; see `hansard cluster status`"),

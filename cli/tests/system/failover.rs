@@ -9,32 +9,32 @@ use tokio::time::timeout;
 use crate::harness::{BANGALORE, BOSTON, Cluster, DENVER, TEST_TIMEOUT, eventually, hansard};
 use crate::record::{export, lines};
 
-fn printed(output: &Output) -> String {
+pub(crate) fn printed(output: &Output) -> String {
     format!("{}{}", String::from_utf8_lossy(&output.stdout), String::from_utf8_lossy(&output.stderr))
 }
 
 /// Runs a command line, split at spaces, that must succeed. Returns its stdout and stderr.
-fn run(cluster: &Cluster, who: &str, router: usize, line: &str) -> String {
+pub(crate) fn run(cluster: &Cluster, who: &str, router: usize, line: &str) -> String {
     let output = cluster.try_run(who, router, &line.split(' ').collect::<Vec<_>>());
     assert!(output.status.success(), "{line}: {output:?}");
     printed(&output)
 }
 
 /// The first line of a command's JSON output.
-fn json(cluster: &Cluster, who: &str, router: usize, line: &str) -> Value {
+pub(crate) fn json(cluster: &Cluster, who: &str, router: usize, line: &str) -> Value {
     serde_json::from_str(run(cluster, who, router, &format!("{line} --output json")).lines().next().unwrap()).unwrap()
 }
 
-async fn until_status_shows(cluster: &Cluster, router: usize, text: &str) {
+pub(crate) async fn until_status_shows(cluster: &Cluster, router: usize, text: &str) {
     eventually(text, || printed(&cluster.try_run("operator1", router, &["cluster", "status"])).contains(text)).await;
 }
 
-async fn connect(cluster: &Cluster, who: &str, router: usize) -> Client {
+pub(crate) async fn connect(cluster: &Cluster, who: &str, router: usize) -> Client {
     let config = Config::new([cluster.ready.routers[router].grpc.clone()], cluster.token(who));
     Client::connect(Config { deadline: TEST_TIMEOUT, connect_deadline: TEST_TIMEOUT, ..config }).await.unwrap()
 }
 
-fn approve_open_request(cluster: &Cluster) -> String {
+pub(crate) fn approve_open_request(cluster: &Cluster) -> String {
     let approval = json(cluster, "operator2", BOSTON, "operator acts --open");
     run(cluster, "operator2", BOSTON, &format!("operator confirm {}", approval["id"].as_str().unwrap()))
 }

@@ -49,6 +49,7 @@ mod import_compliance;
 mod indirect_leaks;
 mod isolated_office;
 mod keys;
+mod layout;
 mod ldap;
 mod leaving_rooms;
 mod link_previews;

@@ -63,7 +63,7 @@ fn authorize_person(principal: &Principal, action: &MetaAction) -> Result<RuleId
         | MetaAction::ActivateNode(_)
         | MetaAction::DecommissionNode(_)
         | MetaAction::OrderPlacement { .. }
-        | MetaAction::Shards(ShardAction::Add { .. } | ShardAction::SetWeight { .. })
+        | MetaAction::Shards(ShardAction::Add { .. } | ShardAction::SetWeight { .. } | ShardAction::Cancel)
         | MetaAction::RaiseLevel(_) => match principal.operator {
             true => Ok(RuleId::OperatorsOperate),
             false => Err(Refusal::NotOperator),

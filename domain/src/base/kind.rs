@@ -302,6 +302,8 @@ kinds! {
     ShardGivenUp = 257, "shard_given_up";
     /// An operator changed a shard's share of new rooms and users.
     ShardWeightSet = 147, "shard_weight_set";
+    /// An operator cancelled the addition of the shards that were still forming.
+    ShardsCancelled = 148, "shards_cancelled";
     /// An owner added a webhook or a slash command.
     HookAdded = 240, "hook_added";
     /// An owner replaced a webhook's secret.

@@ -214,6 +214,10 @@ refusals! {
     TooFewNodesAtSites = 147, "TOO_FEW_NODES_AT_SITES", FailedPrecondition, "a confined shard needs an active node at each of its sites, and three in total: check the site names with `hansard cluster status`, or add nodes there";
     /// The request would store content of a confined room at another site.
     RoomConfined = 148, "ROOM_CONFINED", FailedPrecondition, "this room's content must stay at certain sites, and this request would store it elsewhere: send to the room itself when it is reachable";
+    OfficeInUse = 149, "OFFICE_IN_USE", FailedPrecondition, "the office still has nodes: decommission them, and wait until `hansard cluster status` shows them as decommissioned";
+    SiteInUse = 150, "SITE_IN_USE", FailedPrecondition, "this site is the shard's home or its only site, or has one of its voters: first add another site, change the home, and move the voters or decommission their nodes";
+    NothingToCancel = 151, "NOTHING_TO_CANCEL", FailedPrecondition, "no added shard is still forming: to keep new rooms out of an open shard, set its weight to 0";
+    NotConfined = 152, "NOT_CONFINED", FailedPrecondition, "the shard is not confined, or not to this site: see `hansard cluster status`; only a shard that was added as confined has a list of sites";
     /// Also the refusal for a wrong secret, so that a caller cannot probe for webhooks.
     HookUnknown = 210, "HOOK_UNKNOWN", NotFound, "the webhook does not exist or has been revoked: see `hansard hook list`";
     TooManyHooks = 211, "TOO_MANY_HOOKS", ResourceExhausted, "the room has reached its limit of 20 webhooks and slash commands: revoke one first";

@@ -35,6 +35,7 @@ pub use model::office::{Form, FormerLease, Home, Office, OfficePlan, SiteName};
 pub use model::orders::{Order, Orders, Shift};
 pub use model::placement::{MovedRoom, Node, NodeInfo, NodeKey, NodeState, ShardPlace};
 pub use model::revoked_tokens::RevokedTokens;
+pub use model::shard_change::ShardChange;
 pub use outcome::MetaOutcome;
 pub use replay::Replay;
 pub use state::{Meta, MetaApplied};

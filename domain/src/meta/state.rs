@@ -10,8 +10,8 @@ use super::compliance::{policy, throttle};
 use super::model::office::Office;
 use super::outcome::MetaOutcome;
 use super::rows::encoding::{
-    ClusterRow, FORMING_ORDINAL, META_ORDINAL, decode_cluster, decode_epoch, decode_moved, decode_node_row,
-    decode_shard, decode_slots, decode_token,
+    CANCELLED_ORDINAL, ClusterRow, FORMING_ORDINAL, META_ORDINAL, decode_cluster, decode_epoch, decode_moved,
+    decode_node_row, decode_shard, decode_slots, decode_token,
 };
 use super::view::{MetaView, NoticeHead};
 use crate::base::ids::{PersonId, RoomId, ShardId};
@@ -126,6 +126,9 @@ fn load_view<R: Rows>(rows: &R) -> Result<MetaView, R::Error> {
     view.meta = places.pop_if(|(ordinal, _)| *ordinal == META_ORDINAL).map(|(_, place)| place);
     while let Some((_, place)) = places.pop_if(|(ordinal, _)| *ordinal == FORMING_ORDINAL) {
         view.forming.insert(place.shard, place);
+    }
+    while let Some((_, place)) = places.pop_if(|(ordinal, _)| *ordinal == CANCELLED_ORDINAL) {
+        view.cancelled.insert(place.shard);
     }
     view.shards = places.into_iter().map(|(_, place)| place).collect();
     // The row has only the slots of the initial shards. Each later shard has one slot.

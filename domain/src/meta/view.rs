@@ -1,6 +1,6 @@
 //! The state of the cluster that every node keeps in memory.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use super::model::audit::Notice;
@@ -61,6 +61,8 @@ pub struct MetaView {
     pub shards: Vec<ShardPlace>,
     /// The shards that were added but are not open yet. They have no ordinal, no slot and no rooms.
     pub forming: BTreeMap<ShardId, ShardPlace>,
+    /// The shards whose addition was cancelled after they had got voters.
+    pub cancelled: BTreeSet<ShardId>,
     /// The placement of the `meta` group.
     pub meta: Option<ShardPlace>,
     /// The shard ordinal for each slot: 4,096 for the initial shards, then one for each added shard. Empty before the
@@ -152,10 +154,11 @@ impl MetaView {
         self.forming.get(&shard).or_else(|| self.place(shard))
     }
 
-    /// Whether a forming shard was placed again under a new id, so that the replicas of this id can be deleted. A stale
-    /// view may miss that, but never reports it wrongly.
+    /// Whether a forming shard was cancelled or placed again under a new id, so that the replicas of this id can be
+    /// deleted. A stale view may miss that, but never reports it wrongly.
     pub fn is_abandoned(&self, shard: ShardId) -> bool {
         self.shards.iter().chain(self.forming.values()).any(|place| place.shard.supersedes(shard))
+            || self.cancelled.iter().any(|last| *last == shard || last.supersedes(shard))
     }
 
     /// Whether any shard, open or forming, was added after the bootstrap.

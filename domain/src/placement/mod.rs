@@ -6,6 +6,8 @@ mod forming;
 mod home_slots;
 mod leaderless;
 mod observers;
+mod projection;
+pub mod survival;
 
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
@@ -15,6 +17,7 @@ pub use forming::{forming_wait, has_voters, next_placement};
 pub use home_slots::{HomeSlots, ShardTraits};
 use leaderless::is_last_leader;
 pub use leaderless::{next_replacement, replace_a_voter};
+pub use projection::settled;
 
 use crate::base::ids::{NodeId, ShardId};
 use crate::limits::MAX_OBSERVERS;
@@ -196,7 +199,10 @@ pub fn decommission_wait(view: &MetaView, node: NodeId) -> Option<String> {
     let mut shards = view.shards.iter().enumerate();
     let (ordinal, place) = shards.find(|(_, place)| place.is_confined() && place.has_replica(node) && waits(place))?;
     let sites = place.confined.join(", ");
-    Some(format!("shard {ordinal} is confined to {sites}, where no other node can take its replica: add a node there"))
+    Some(format!(
+        "shard {ordinal} is confined to {sites}, where no other node can take its replica: add a node there, or \
+         allow another site with `hansard cluster shards set`"
+    ))
 }
 
 /// Adds a voter to a shard that matches `chosen` and has too few.

@@ -231,6 +231,7 @@ fn restore_formats_match_golden_file() {
 
 /// The numbers of the refusals that are in the golden file of their feature, instead of `outcome.hex`.
 pub(super) const SHARD_REFUSALS: std::ops::RangeInclusive<u16> = 144..=148;
+pub(super) const LAYOUT_REFUSALS: std::ops::RangeInclusive<u16> = 149..=152;
 pub(super) const LOST_SHARD_REFUSALS: std::ops::RangeInclusive<u16> = 249..=250;
 pub(crate) const HOOK_REFUSALS: std::ops::RangeInclusive<u16> = 210..=215;
 pub(crate) const DRAFT_REFUSALS: std::ops::RangeInclusive<u16> = 230..=232;
@@ -244,7 +245,8 @@ pub(crate) fn refusal_lines(selects: impl Fn(u16) -> bool) -> Vec<(String, Vec<u
 
 #[test]
 fn outcomes_match_golden_file() {
-    let elsewhere = [SHARD_REFUSALS, LOST_SHARD_REFUSALS, HOOK_REFUSALS, DRAFT_REFUSALS, IMPORT_REFUSALS];
+    let elsewhere =
+        [SHARD_REFUSALS, LOST_SHARD_REFUSALS, LAYOUT_REFUSALS, HOOK_REFUSALS, DRAFT_REFUSALS, IMPORT_REFUSALS];
     let mut lines = refusal_lines(|number| elsewhere.iter().all(|numbers| !numbers.contains(&number)));
     for repeated in [false, true] {
         let outcome = Outcome::Committed { seq: 300, time_us: 1_700_000_000_000_000, repeated };

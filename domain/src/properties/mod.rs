@@ -9,6 +9,7 @@ mod fixture;
 pub(crate) mod golden;
 mod homes;
 mod imports;
+mod layout;
 mod list_costs;
 mod messaging;
 mod partitions;

@@ -21,7 +21,7 @@ fn node(id: NodeId) -> NodeInfo {
     node_at(id, ["bonn", "bonn", "paris", "boston", "boston", "boston"][id as usize - 1])
 }
 
-fn add(count: u16, office: &str, confined: &[&str]) -> MetaAction {
+pub(super) fn add(count: u16, office: &str, confined: &[&str]) -> MetaAction {
     let confined = confined.iter().copied().map(site).collect();
     MetaAction::Shards(ShardAction::Add { count, office: SiteName::new(office), confined })
 }
@@ -31,25 +31,25 @@ fn at_level_3() -> Fixture {
     Fixture::bootstrap((1..=6).map(node), &[[1, 3, 4]; 2], RuleId::ClusterKeepsItself)
 }
 
-fn at_level_4() -> Fixture {
+pub(super) fn at_level_4() -> Fixture {
     let mut company = at_level_3();
     assert_eq!(company.run(SYSTEM, MetaAction::RaiseLevel(4)), Ok(()));
     company
 }
 
 impl Fixture {
-    fn set_office(&mut self, name: &str, shards: u16) -> Result<(), Refusal> {
+    pub(super) fn set_office(&mut self, name: &str, shards: u16) -> Result<(), Refusal> {
         let (site, form) = (site(name), Form::Near);
         let plan =
             OfficePlan { site, shards, form, lease_s: 8, sign_in_s: 4, offsite_ack: true, strict: None, copies: true };
         self.approve(ApprovalAction::SetOffice(plan))
     }
 
-    fn forming(&self) -> ShardId {
+    pub(super) fn forming(&self) -> ShardId {
         *self.view().forming.keys().next().expect("a forming shard")
     }
 
-    fn place(&mut self, shard: ShardId, voters: &[NodeId]) -> Result<(), Refusal> {
+    pub(super) fn place(&mut self, shard: ShardId, voters: &[NodeId]) -> Result<(), Refusal> {
         self.run(SYSTEM, MetaAction::Shards(ShardAction::Place { shard, voters: voters.to_vec() }))
     }
 
@@ -60,7 +60,7 @@ impl Fixture {
     }
 
     /// Adds a shard with these voters, and opens it.
-    fn grow(&mut self, office: &str, confined: &[&str], voters: &[NodeId]) -> ShardId {
+    pub(super) fn grow(&mut self, office: &str, confined: &[&str], voters: &[NodeId]) -> ShardId {
         assert_eq!(self.run(ANN, add(1, office, confined)), Ok(()));
         assert_eq!(self.place(self.forming(), voters), Ok(()));
         let shard = self.forming();
@@ -68,7 +68,7 @@ impl Fixture {
         shard
     }
 
-    fn set_weight(&mut self, ordinal: usize, weight: u32) -> Result<(), Refusal> {
+    pub(super) fn set_weight(&mut self, ordinal: usize, weight: u32) -> Result<(), Refusal> {
         let shard = self.view().shards[ordinal].shard;
         self.run(ANN, MetaAction::Shards(ShardAction::SetWeight { shard, weight }))
     }

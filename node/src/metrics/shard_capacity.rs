@@ -1,10 +1,11 @@
-//! Detects that the cluster needs more shards, for the metrics and the cluster status.
+//! Detects that the cluster needs more shards or replicas, for the metrics and the cluster status.
 
 use std::{collections::BTreeMap, fmt};
 
 use hansard_domain::{
     ShardId,
     meta::{MetaView, NodeState, ShardPlace},
+    placement::survival,
 };
 use prometheus_client::{
     encoding::{DescriptorEncoder, EncodeMetric},
@@ -82,9 +83,12 @@ fn surplus_nodes(view: &MetaView) -> usize {
 pub(super) fn encode(node: &Node, encoder: &mut DescriptorEncoder<'_>) -> Result<(), fmt::Error> {
     let Some(view) = node.member.view() else { return Ok(()) };
     let ShardShortage { surplus_nodes, full_shards } = ShardShortage::of(node, &view);
+    // Unreachable nodes have alerts of their own.
+    let degraded = survival::assess(&view, |_| true).iter().filter(|shard| shard.is_degraded).count();
     for (name, help, value) in [
         ("node_surplus_nodes", "Active nodes for which no shard is left to lead", surplus_nodes),
         ("node_full_shards", "Shards that are full but still receive new rooms", full_shards.len()),
+        ("node_degraded_shards", "Shards whose layout survives less than intended", degraded),
         ("node_forming_shards", "Added shards that are not open yet", view.forming.len()),
     ] {
         let gauge = ConstGauge::new(value as i64);

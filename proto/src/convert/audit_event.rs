@@ -139,6 +139,8 @@ fn describe_change(change: ApprovalAction) -> String {
         | ApprovalAction::SetOfficer { .. }
         | ApprovalAction::ActivatePolicy { .. }
         | ApprovalAction::TrustClocks { .. }
+        | ApprovalAction::SetShard { .. }
+        | ApprovalAction::RemoveOffice(_)
         | ApprovalAction::SetOffice(_)
         | ApprovalAction::Failover { .. }
         | ApprovalAction::DeclareLost { .. }

@@ -18,6 +18,7 @@ impl Status {
             shard.replicas.clear();
             shard.measures = None;
         }
+        self.survival = None;
         self.shard_advice.clear();
         self.older_peers.clear();
         if let Some(start) = self.upgrade_waits_for.find(OLDER_PROGRAMS) {

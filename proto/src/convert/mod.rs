@@ -11,6 +11,7 @@ mod gap;
 mod hook;
 mod id;
 pub mod import_request;
+pub mod layout;
 pub mod office;
 mod outcome;
 pub mod people;

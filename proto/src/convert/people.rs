@@ -175,6 +175,11 @@ pub fn approval_request(number: u64, request: ApprovalRequest) -> v1::Act {
         } else {
             None
         },
+        set_shard: super::layout::shard_change(request.action),
+        remove_office: match request.action {
+            ApprovalAction::RemoveOffice(site) => site.as_str().to_owned(),
+            _ => String::new(),
+        },
         strict: if let ApprovalAction::SetOffice(plan) = &request.action { plan.strict } else { None },
         lost_shard: match request.action {
             ApprovalAction::DeclareLost { ordinal, unconfine } => {
@@ -212,6 +217,7 @@ fn requested_change(change: ApprovalAction) -> Option<v1::deed::Deed> {
         ApprovalAction::SetOperator { person, operator } => {
             v1::deed::Deed::SetOperator(v1::SetOperator { person: person.to_string(), operator })
         }
+        ApprovalAction::SetShard { .. } | ApprovalAction::RemoveOffice(_) => return None,
         ApprovalAction::SetOfficer { person, officer } => {
             v1::deed::Deed::SetOfficer(v1::SetOfficer { person: person.to_string(), officer })
         }

@@ -36,7 +36,11 @@ pub fn weight(weight: Option<u32>) -> Result<u32, ConvertError> {
     weight.filter(|weight| *weight <= MAX_WEIGHT).ok_or_else(invalid)
 }
 
-fn site(field: &'static str, name: &str) -> Result<SiteName, ConvertError> {
+/// Validates a site name.
+///
+/// # Errors
+/// Fails if the name is empty, too long or reserved.
+pub fn site(field: &'static str, name: &str) -> Result<SiteName, ConvertError> {
     let invalid = || ConvertError::new(field, format!("a site name has 1 to {MAX_OFFICE_BYTES} bytes, and is not `*`"));
     SiteName::new(name).ok_or_else(invalid)
 }

@@ -6691,7 +6691,7 @@ pub struct Operate {
     #[prost(bytes = "bytes", tag = "1")]
     pub request_id: ::prost::bytes::Bytes,
     /// The command.
-    #[prost(oneof = "operate::Command", tags = "2, 3, 4, 5, 6, 7, 8, 21, 9, 10, 11")]
+    #[prost(oneof = "operate::Command", tags = "2, 3, 4, 5, 6, 7, 8, 21, 9, 10, 11, 12")]
     pub command: ::core::option::Option<operate::Command>,
 }
 /// Nested message and enum types in `Operate`.
@@ -6732,6 +6732,9 @@ pub mod operate {
         /// Sets a shard's share of new rooms and users.
         #[prost(message, tag = "11")]
         SetShardWeight(super::SetShardWeight),
+        /// Cancels the addition of the shards that are still forming.
+        #[prost(bool, tag = "12")]
+        CancelShards(bool),
     }
 }
 impl ::prost::Name for Operate {
@@ -6902,6 +6905,9 @@ pub struct Status {
     /// Human-readable reasons to add shards.
     #[prost(string, repeated, tag = "61")]
     pub shard_advice: ::prost::alloc::vec::Vec<::prost::alloc::string::String>,
+    /// What the loss of one more node or site would cost.
+    #[prost(message, optional, tag = "64")]
+    pub survival: ::core::option::Option<super::super::v1::Survival>,
     /// True if a shard was added, even if it is not open yet.
     #[prost(bool, tag = "62")]
     pub has_added_shards: bool,

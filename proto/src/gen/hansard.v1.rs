@@ -2207,6 +2207,9 @@ pub struct CreateRoomResponse {
     /// The new room. It can be used through any router.
     #[prost(message, optional, tag = "1")]
     pub room: ::core::option::Option<Room>,
+    /// True if the change is stored at only one site so far. See Commit.provisional.
+    #[prost(bool, tag = "2")]
+    pub provisional: bool,
 }
 impl ::prost::Name for CreateRoomResponse {
     const NAME: &'static str = "CreateRoomResponse";
@@ -2244,6 +2247,9 @@ pub struct OpenDirectRoomResponse {
     /// The direct message room.
     #[prost(message, optional, tag = "1")]
     pub room: ::core::option::Option<Room>,
+    /// True if the change is stored at only one site so far. See Commit.provisional.
+    #[prost(bool, tag = "2")]
+    pub provisional: bool,
 }
 impl ::prost::Name for OpenDirectRoomResponse {
     const NAME: &'static str = "OpenDirectRoomResponse";
@@ -2772,7 +2778,11 @@ impl ::prost::Name for SetRoomNotifyRequest {
 }
 /// See SetRoomNotify.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
-pub struct SetRoomNotifyResponse {}
+pub struct SetRoomNotifyResponse {
+    /// True if the change is stored at only one site so far. See Commit.provisional.
+    #[prost(bool, tag = "1")]
+    pub provisional: bool,
+}
 impl ::prost::Name for SetRoomNotifyResponse {
     const NAME: &'static str = "SetRoomNotifyResponse";
     const PACKAGE: &'static str = "hansard.v1";
@@ -2812,6 +2822,9 @@ pub struct OpenGroupTalkResponse {
     /// The users who could not be added, for example because of the policy.
     #[prost(message, repeated, tag = "2")]
     pub left_out: ::prost::alloc::vec::Vec<LeftOut>,
+    /// True if the change is stored at only one site so far. See Commit.provisional.
+    #[prost(bool, tag = "3")]
+    pub provisional: bool,
 }
 impl ::prost::Name for OpenGroupTalkResponse {
     const NAME: &'static str = "OpenGroupTalkResponse";
@@ -5302,7 +5315,11 @@ impl ::prost::Name for RemindUnacknowledgedRequest {
 }
 /// See RemindUnacknowledged.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
-pub struct RemindUnacknowledgedResponse {}
+pub struct RemindUnacknowledgedResponse {
+    /// True if the change is stored at only one site so far. See Commit.provisional.
+    #[prost(bool, tag = "1")]
+    pub provisional: bool,
+}
 impl ::prost::Name for RemindUnacknowledgedResponse {
     const NAME: &'static str = "RemindUnacknowledgedResponse";
     const PACKAGE: &'static str = "hansard.v1";
@@ -6630,7 +6647,11 @@ impl ::prost::Name for SaveMessageRequest {
 }
 /// See SaveMessage.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
-pub struct SaveMessageResponse {}
+pub struct SaveMessageResponse {
+    /// True if the change is stored at only one site so far. See Commit.provisional.
+    #[prost(bool, tag = "1")]
+    pub provisional: bool,
+}
 impl ::prost::Name for SaveMessageResponse {
     const NAME: &'static str = "SaveMessageResponse";
     const PACKAGE: &'static str = "hansard.v1";
@@ -6742,6 +6763,9 @@ pub struct MarkReadResponse {
     /// The resulting read mark. It never moves back.
     #[prost(uint64, tag = "1")]
     pub seq: u64,
+    /// True if the change is stored at only one site so far. See Commit.provisional.
+    #[prost(bool, tag = "2")]
+    pub provisional: bool,
 }
 impl ::prost::Name for MarkReadResponse {
     const NAME: &'static str = "MarkReadResponse";
@@ -7135,7 +7159,11 @@ impl ::prost::Name for MarkUnreadRequest {
 }
 /// See MarkUnread.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
-pub struct MarkUnreadResponse {}
+pub struct MarkUnreadResponse {
+    /// True if the change is stored at only one site so far. See Commit.provisional.
+    #[prost(bool, tag = "1")]
+    pub provisional: bool,
+}
 impl ::prost::Name for MarkUnreadResponse {
     const NAME: &'static str = "MarkUnreadResponse";
     const PACKAGE: &'static str = "hansard.v1";
@@ -7217,7 +7245,11 @@ impl ::prost::Name for MarkRepliesReadRequest {
 }
 /// See MarkRepliesRead.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
-pub struct MarkRepliesReadResponse {}
+pub struct MarkRepliesReadResponse {
+    /// True if the change is stored at only one site so far. See Commit.provisional.
+    #[prost(bool, tag = "1")]
+    pub provisional: bool,
+}
 impl ::prost::Name for MarkRepliesReadResponse {
     const NAME: &'static str = "MarkRepliesReadResponse";
     const PACKAGE: &'static str = "hansard.v1";
@@ -7253,7 +7285,11 @@ impl ::prost::Name for MarkMentionReadRequest {
 }
 /// See MarkMentionRead.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
-pub struct MarkMentionReadResponse {}
+pub struct MarkMentionReadResponse {
+    /// True if the change is stored at only one site so far. See Commit.provisional.
+    #[prost(bool, tag = "1")]
+    pub provisional: bool,
+}
 impl ::prost::Name for MarkMentionReadResponse {
     const NAME: &'static str = "MarkMentionReadResponse";
     const PACKAGE: &'static str = "hansard.v1";
@@ -7335,7 +7371,11 @@ impl ::prost::Name for FollowThreadRequest {
 }
 /// See FollowThread.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
-pub struct FollowThreadResponse {}
+pub struct FollowThreadResponse {
+    /// True if the change is stored at only one site so far. See Commit.provisional.
+    #[prost(bool, tag = "1")]
+    pub provisional: bool,
+}
 impl ::prost::Name for FollowThreadResponse {
     const NAME: &'static str = "FollowThreadResponse";
     const PACKAGE: &'static str = "hansard.v1";
@@ -15290,6 +15330,134 @@ pub mod import_service_server {
         const NAME: &'static str = SERVICE_NAME;
     }
 }
+/// What the loss of any one node or site would cost.
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct Survival {
+    /// A human-readable sentence about the whole cluster.
+    #[prost(string, tag = "1")]
+    pub summary: ::prost::alloc::string::String,
+    /// The shards, by ordinal, `meta` first.
+    #[prost(message, repeated, tag = "2")]
+    pub shards: ::prost::alloc::vec::Vec<ShardSurvival>,
+}
+impl ::prost::Name for Survival {
+    const NAME: &'static str = "Survival";
+    const PACKAGE: &'static str = "hansard.v1";
+    fn full_name() -> ::prost::alloc::string::String {
+        "hansard.v1.Survival".into()
+    }
+    fn type_url() -> ::prost::alloc::string::String {
+        "/hansard.v1.Survival".into()
+    }
+}
+/// What the loss of any one node or site would cost a shard.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct ShardSurvival {
+    /// The shard's name: "meta", or its ordinal.
+    #[prost(string, tag = "1")]
+    pub name: ::prost::alloc::string::String,
+    /// The highest cost of losing one node.
+    #[prost(enumeration = "LossCost", tag = "2")]
+    pub node_loss: i32,
+    /// The highest cost of losing one site.
+    #[prost(enumeration = "LossCost", tag = "3")]
+    pub site_loss: i32,
+    /// The sites whose loss has a cost.
+    #[prost(string, repeated, tag = "4")]
+    pub critical_sites: ::prost::alloc::vec::Vec<::prost::alloc::string::String>,
+    /// True if a loss costs more than the cluster's sites and the shard's home and confinement imply.
+    #[prost(bool, tag = "5")]
+    pub degraded: bool,
+}
+impl ::prost::Name for ShardSurvival {
+    const NAME: &'static str = "ShardSurvival";
+    const PACKAGE: &'static str = "hansard.v1";
+    fn full_name() -> ::prost::alloc::string::String {
+        "hansard.v1.ShardSurvival".into()
+    }
+    fn type_url() -> ::prost::alloc::string::String {
+        "/hansard.v1.ShardSurvival".into()
+    }
+}
+/// A change to a shard's home office or sites.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct ShardChange {
+    /// The shard's name, which is its ordinal.
+    #[prost(string, tag = "1")]
+    pub shard: ::prost::alloc::string::String,
+    /// The change.
+    #[prost(oneof = "shard_change::Change", tags = "2, 3, 4, 5, 6")]
+    pub change: ::core::option::Option<shard_change::Change>,
+}
+/// Nested message and enum types in `ShardChange`.
+pub mod shard_change {
+    /// The change.
+    #[derive(Clone, PartialEq, Eq, Hash, ::prost::Oneof)]
+    pub enum Change {
+        /// Makes the office at this site the shard's home.
+        #[prost(string, tag = "2")]
+        Home(::prost::alloc::string::String),
+        /// Removes the shard's home. Must be true.
+        #[prost(bool, tag = "3")]
+        Spread(bool),
+        /// Allows a confined shard at this site too.
+        #[prost(string, tag = "4")]
+        AddSite(::prost::alloc::string::String),
+        /// Forbids this site of a confined shard. The site must have none of its voters.
+        #[prost(string, tag = "5")]
+        RemoveSite(::prost::alloc::string::String),
+        /// Permanently allows a confined shard at all sites. Must be true.
+        #[prost(bool, tag = "6")]
+        Unconfine(bool),
+    }
+}
+impl ::prost::Name for ShardChange {
+    const NAME: &'static str = "ShardChange";
+    const PACKAGE: &'static str = "hansard.v1";
+    fn full_name() -> ::prost::alloc::string::String {
+        "hansard.v1.ShardChange".into()
+    }
+    fn type_url() -> ::prost::alloc::string::String {
+        "/hansard.v1.ShardChange".into()
+    }
+}
+/// What the loss of a node or site costs a shard.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, ::prost::Enumeration)]
+#[repr(i32)]
+pub enum LossCost {
+    /// Not set.
+    Unspecified = 0,
+    /// The shard continues by itself.
+    Nothing = 1,
+    /// The shard accepts no changes until the nodes return or operators act. No change with a final ack is lost.
+    Outage = 2,
+    /// Changes with a final ack can be lost.
+    Data = 3,
+}
+impl LossCost {
+    /// String value of the enum field names used in the ProtoBuf definition.
+    ///
+    /// The values are not transformed in any way and thus are considered stable
+    /// (if the ProtoBuf definition does not change) and safe for programmatic use.
+    pub fn as_str_name(&self) -> &'static str {
+        match self {
+            Self::Unspecified => "LOSS_COST_UNSPECIFIED",
+            Self::Nothing => "LOSS_COST_NOTHING",
+            Self::Outage => "LOSS_COST_OUTAGE",
+            Self::Data => "LOSS_COST_DATA",
+        }
+    }
+    /// Creates an enum from field names used in the ProtoBuf definition.
+    pub fn from_str_name(value: &str) -> ::core::option::Option<Self> {
+        match value {
+            "LOSS_COST_UNSPECIFIED" => Some(Self::Unspecified),
+            "LOSS_COST_NOTHING" => Some(Self::Nothing),
+            "LOSS_COST_OUTAGE" => Some(Self::Outage),
+            "LOSS_COST_DATA" => Some(Self::Data),
+            _ => None,
+        }
+    }
+}
 /// A means of authentication. The server stores only what it needs for verification, never the secret.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct Credential {
@@ -16052,6 +16220,12 @@ pub struct Act {
     /// Set instead of `what` for an office configuration. See ClusterService.SetOffice.
     #[prost(message, optional, tag = "9")]
     pub set_office: ::core::option::Option<Office>,
+    /// Set instead of `what` for a change to a shard's home or sites. See ClusterService.SetShard.
+    #[prost(message, optional, tag = "13")]
+    pub set_shard: ::core::option::Option<ShardChange>,
+    /// Set instead of `what` for the removal of the office at this site. See ClusterService.RemoveOffice.
+    #[prost(string, tag = "14")]
+    pub remove_office: ::prost::alloc::string::String,
     /// Set instead of `what` for a forced failover. See ClusterService.RescueOffice.
     #[prost(message, optional, tag = "10")]
     pub rescue: ::core::option::Option<Rescue>,
@@ -26106,6 +26280,9 @@ pub struct GetClusterStatusResponse {
     /// The added shards that are not open yet. `shards` lists only open shards.
     #[prost(message, repeated, tag = "24")]
     pub forming: ::prost::alloc::vec::Vec<FormingShard>,
+    /// What the loss of one more node or site would cost, shown only to operators.
+    #[prost(message, optional, tag = "25")]
+    pub survival: ::core::option::Option<Survival>,
 }
 impl ::prost::Name for GetClusterStatusResponse {
     const NAME: &'static str = "GetClusterStatusResponse";
@@ -26355,8 +26532,7 @@ pub struct AddShardsRequest {
     /// The site of the shards' home office. If empty, their voters are spread over the sites.
     #[prost(string, tag = "3")]
     pub office: ::prost::alloc::string::String,
-    /// The only sites that may store the shards' content. This cannot be changed later. If empty, the shards are not
-    /// confined.
+    /// The only sites that may store the shards' content. If empty, the shards are not confined.
     #[prost(string, repeated, tag = "4")]
     pub confined: ::prost::alloc::vec::Vec<::prost::alloc::string::String>,
 }
@@ -26417,6 +26593,198 @@ impl ::prost::Name for SetShardWeightResponse {
     }
     fn type_url() -> ::prost::alloc::string::String {
         "/hansard.v1.SetShardWeightResponse".into()
+    }
+}
+/// See CancelShards.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct CancelShardsRequest {
+    /// The idempotency key. Reuse it for every retry.
+    #[prost(string, tag = "1")]
+    pub request_id: ::prost::alloc::string::String,
+}
+impl ::prost::Name for CancelShardsRequest {
+    const NAME: &'static str = "CancelShardsRequest";
+    const PACKAGE: &'static str = "hansard.v1";
+    fn full_name() -> ::prost::alloc::string::String {
+        "hansard.v1.CancelShardsRequest".into()
+    }
+    fn type_url() -> ::prost::alloc::string::String {
+        "/hansard.v1.CancelShardsRequest".into()
+    }
+}
+/// See CancelShards.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct CancelShardsResponse {}
+impl ::prost::Name for CancelShardsResponse {
+    const NAME: &'static str = "CancelShardsResponse";
+    const PACKAGE: &'static str = "hansard.v1";
+    fn full_name() -> ::prost::alloc::string::String {
+        "hansard.v1.CancelShardsResponse".into()
+    }
+    fn type_url() -> ::prost::alloc::string::String {
+        "/hansard.v1.CancelShardsResponse".into()
+    }
+}
+/// See SetShard.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct SetShardRequest {
+    /// The idempotency key. Reuse it for every retry.
+    #[prost(string, tag = "1")]
+    pub request_id: ::prost::alloc::string::String,
+    /// The requested change.
+    #[prost(message, optional, tag = "2")]
+    pub change: ::core::option::Option<ShardChange>,
+}
+impl ::prost::Name for SetShardRequest {
+    const NAME: &'static str = "SetShardRequest";
+    const PACKAGE: &'static str = "hansard.v1";
+    fn full_name() -> ::prost::alloc::string::String {
+        "hansard.v1.SetShardRequest".into()
+    }
+    fn type_url() -> ::prost::alloc::string::String {
+        "/hansard.v1.SetShardRequest".into()
+    }
+}
+/// See SetShard.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct SetShardResponse {
+    /// The pending approval request.
+    #[prost(message, optional, tag = "1")]
+    pub act: ::core::option::Option<Act>,
+}
+impl ::prost::Name for SetShardResponse {
+    const NAME: &'static str = "SetShardResponse";
+    const PACKAGE: &'static str = "hansard.v1";
+    fn full_name() -> ::prost::alloc::string::String {
+        "hansard.v1.SetShardResponse".into()
+    }
+    fn type_url() -> ::prost::alloc::string::String {
+        "/hansard.v1.SetShardResponse".into()
+    }
+}
+/// See RemoveOffice.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct RemoveOfficeRequest {
+    /// The idempotency key. Reuse it for every retry.
+    #[prost(string, tag = "1")]
+    pub request_id: ::prost::alloc::string::String,
+    /// The office's site.
+    #[prost(string, tag = "2")]
+    pub site: ::prost::alloc::string::String,
+}
+impl ::prost::Name for RemoveOfficeRequest {
+    const NAME: &'static str = "RemoveOfficeRequest";
+    const PACKAGE: &'static str = "hansard.v1";
+    fn full_name() -> ::prost::alloc::string::String {
+        "hansard.v1.RemoveOfficeRequest".into()
+    }
+    fn type_url() -> ::prost::alloc::string::String {
+        "/hansard.v1.RemoveOfficeRequest".into()
+    }
+}
+/// See RemoveOffice.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct RemoveOfficeResponse {
+    /// The pending approval request.
+    #[prost(message, optional, tag = "1")]
+    pub act: ::core::option::Option<Act>,
+}
+impl ::prost::Name for RemoveOfficeResponse {
+    const NAME: &'static str = "RemoveOfficeResponse";
+    const PACKAGE: &'static str = "hansard.v1";
+    fn full_name() -> ::prost::alloc::string::String {
+        "hansard.v1.RemoveOfficeResponse".into()
+    }
+    fn type_url() -> ::prost::alloc::string::String {
+        "/hansard.v1.RemoveOfficeResponse".into()
+    }
+}
+/// See PreviewLayout.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct PreviewLayoutRequest {
+    /// The request that would make the change. Its `request_id` is ignored. Without one, only the changes that are already
+    /// in progress are predicted.
+    #[prost(
+        oneof = "preview_layout_request::Change",
+        tags = "1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12"
+    )]
+    pub change: ::core::option::Option<preview_layout_request::Change>,
+}
+/// Nested message and enum types in `PreviewLayoutRequest`.
+pub mod preview_layout_request {
+    /// The request that would make the change. Its `request_id` is ignored. Without one, only the changes that are already
+    /// in progress are predicted.
+    #[derive(Clone, PartialEq, Eq, Hash, ::prost::Oneof)]
+    pub enum Change {
+        /// See JoinNode.
+        #[prost(message, tag = "1")]
+        JoinNode(super::JoinNodeRequest),
+        /// See DecommissionNode.
+        #[prost(message, tag = "2")]
+        DecommissionNode(super::DecommissionNodeRequest),
+        /// See TransferLeader.
+        #[prost(message, tag = "3")]
+        TransferLeader(super::TransferLeaderRequest),
+        /// See MoveReplica.
+        #[prost(message, tag = "4")]
+        MoveReplica(super::MoveReplicaRequest),
+        /// See RebalanceShard. An empty `shard` stands for all shards.
+        #[prost(message, tag = "5")]
+        RebalanceShard(super::RebalanceShardRequest),
+        /// See AddShards.
+        #[prost(message, tag = "6")]
+        AddShards(super::AddShardsRequest),
+        /// See SetShardWeight.
+        #[prost(message, tag = "7")]
+        SetShardWeight(super::SetShardWeightRequest),
+        /// See CancelShards.
+        #[prost(message, tag = "8")]
+        CancelShards(super::CancelShardsRequest),
+        /// See SetShard.
+        #[prost(message, tag = "9")]
+        SetShard(super::SetShardRequest),
+        /// See SetOffice.
+        #[prost(message, tag = "10")]
+        SetOffice(super::SetOfficeRequest),
+        /// See RemoveOffice.
+        #[prost(message, tag = "11")]
+        RemoveOffice(super::RemoveOfficeRequest),
+        /// See RescueOffice.
+        #[prost(message, tag = "12")]
+        RescueOffice(super::RescueOfficeRequest),
+    }
+}
+impl ::prost::Name for PreviewLayoutRequest {
+    const NAME: &'static str = "PreviewLayoutRequest";
+    const PACKAGE: &'static str = "hansard.v1";
+    fn full_name() -> ::prost::alloc::string::String {
+        "hansard.v1.PreviewLayoutRequest".into()
+    }
+    fn type_url() -> ::prost::alloc::string::String {
+        "/hansard.v1.PreviewLayoutRequest".into()
+    }
+}
+/// See PreviewLayout.
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct PreviewLayoutResponse {
+    /// What the cluster would survive without the change.
+    #[prost(message, optional, tag = "1")]
+    pub before: ::core::option::Option<Survival>,
+    /// What the cluster would survive with the change.
+    #[prost(message, optional, tag = "2")]
+    pub after: ::core::option::Option<Survival>,
+    /// Human-readable descriptions of what the change makes worse, or would have to wait for. Empty if there is nothing.
+    #[prost(string, repeated, tag = "3")]
+    pub warnings: ::prost::alloc::vec::Vec<::prost::alloc::string::String>,
+}
+impl ::prost::Name for PreviewLayoutResponse {
+    const NAME: &'static str = "PreviewLayoutResponse";
+    const PACKAGE: &'static str = "hansard.v1";
+    fn full_name() -> ::prost::alloc::string::String {
+        "hansard.v1.PreviewLayoutResponse".into()
+    }
+    fn type_url() -> ::prost::alloc::string::String {
+        "/hansard.v1.PreviewLayoutResponse".into()
     }
 }
 /// See SetOffice.
@@ -27085,7 +27453,8 @@ pub mod cluster_service_client {
                 );
             self.inner.unary(req, path, codec).await
         }
-        /// For operators: activates a standby node, so that it receives its share of the shards.
+        /// For operators: activates a standby node, so that it receives its share of the shards. From feature level 5, this also
+        /// cancels a decommission that has not finished.
         pub async fn join_node(
             &mut self,
             request: impl tonic::IntoRequest<super::JoinNodeRequest>,
@@ -27263,6 +27632,109 @@ pub mod cluster_service_client {
             let mut req = request.into_request();
             req.extensions_mut()
                 .insert(GrpcMethod::new("hansard.v1.ClusterService", "SetShardWeight"));
+            self.inner.unary(req, path, codec).await
+        }
+        /// For operators: cancels the addition of all shards that are not open yet. Requires feature level 5.
+        pub async fn cancel_shards(
+            &mut self,
+            request: impl tonic::IntoRequest<super::CancelShardsRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::CancelShardsResponse>,
+            tonic::Status,
+        > {
+            self.inner
+                .ready()
+                .await
+                .map_err(|e| {
+                    tonic::Status::unknown(
+                        format!("Service was not ready: {}", e.into()),
+                    )
+                })?;
+            let codec = tonic_prost::ProstCodec::default();
+            let path = http::uri::PathAndQuery::from_static(
+                "/hansard.v1.ClusterService/CancelShards",
+            );
+            let mut req = request.into_request();
+            req.extensions_mut()
+                .insert(GrpcMethod::new("hansard.v1.ClusterService", "CancelShards"));
+            self.inner.unary(req, path, codec).await
+        }
+        /// For operators: requests a change to a shard's home office or sites. A second operator must approve. Requires
+        /// feature level 5.
+        pub async fn set_shard(
+            &mut self,
+            request: impl tonic::IntoRequest<super::SetShardRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::SetShardResponse>,
+            tonic::Status,
+        > {
+            self.inner
+                .ready()
+                .await
+                .map_err(|e| {
+                    tonic::Status::unknown(
+                        format!("Service was not ready: {}", e.into()),
+                    )
+                })?;
+            let codec = tonic_prost::ProstCodec::default();
+            let path = http::uri::PathAndQuery::from_static(
+                "/hansard.v1.ClusterService/SetShard",
+            );
+            let mut req = request.into_request();
+            req.extensions_mut()
+                .insert(GrpcMethod::new("hansard.v1.ClusterService", "SetShard"));
+            self.inner.unary(req, path, codec).await
+        }
+        /// For operators: requests the removal of an office whose nodes are all decommissioned. A second operator must
+        /// approve. Requires feature level 5.
+        pub async fn remove_office(
+            &mut self,
+            request: impl tonic::IntoRequest<super::RemoveOfficeRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::RemoveOfficeResponse>,
+            tonic::Status,
+        > {
+            self.inner
+                .ready()
+                .await
+                .map_err(|e| {
+                    tonic::Status::unknown(
+                        format!("Service was not ready: {}", e.into()),
+                    )
+                })?;
+            let codec = tonic_prost::ProstCodec::default();
+            let path = http::uri::PathAndQuery::from_static(
+                "/hansard.v1.ClusterService/RemoveOffice",
+            );
+            let mut req = request.into_request();
+            req.extensions_mut()
+                .insert(GrpcMethod::new("hansard.v1.ClusterService", "RemoveOffice"));
+            self.inner.unary(req, path, codec).await
+        }
+        /// For operators: predicts what the cluster would survive after a change, once its replicas have moved. Changes
+        /// nothing.
+        pub async fn preview_layout(
+            &mut self,
+            request: impl tonic::IntoRequest<super::PreviewLayoutRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::PreviewLayoutResponse>,
+            tonic::Status,
+        > {
+            self.inner
+                .ready()
+                .await
+                .map_err(|e| {
+                    tonic::Status::unknown(
+                        format!("Service was not ready: {}", e.into()),
+                    )
+                })?;
+            let codec = tonic_prost::ProstCodec::default();
+            let path = http::uri::PathAndQuery::from_static(
+                "/hansard.v1.ClusterService/PreviewLayout",
+            );
+            let mut req = request.into_request();
+            req.extensions_mut()
+                .insert(GrpcMethod::new("hansard.v1.ClusterService", "PreviewLayout"));
             self.inner.unary(req, path, codec).await
         }
         /// For operators: requests that an office's entire configuration be replaced. A second operator must approve with
@@ -27554,7 +28026,8 @@ pub mod cluster_service_server {
             tonic::Response<super::GetClusterStatusResponse>,
             tonic::Status,
         >;
-        /// For operators: activates a standby node, so that it receives its share of the shards.
+        /// For operators: activates a standby node, so that it receives its share of the shards. From feature level 5, this also
+        /// cancels a decommission that has not finished.
         async fn join_node(
             &self,
             request: tonic::Request<super::JoinNodeRequest>,
@@ -27611,6 +28084,41 @@ pub mod cluster_service_server {
             request: tonic::Request<super::SetShardWeightRequest>,
         ) -> std::result::Result<
             tonic::Response<super::SetShardWeightResponse>,
+            tonic::Status,
+        >;
+        /// For operators: cancels the addition of all shards that are not open yet. Requires feature level 5.
+        async fn cancel_shards(
+            &self,
+            request: tonic::Request<super::CancelShardsRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::CancelShardsResponse>,
+            tonic::Status,
+        >;
+        /// For operators: requests a change to a shard's home office or sites. A second operator must approve. Requires
+        /// feature level 5.
+        async fn set_shard(
+            &self,
+            request: tonic::Request<super::SetShardRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::SetShardResponse>,
+            tonic::Status,
+        >;
+        /// For operators: requests the removal of an office whose nodes are all decommissioned. A second operator must
+        /// approve. Requires feature level 5.
+        async fn remove_office(
+            &self,
+            request: tonic::Request<super::RemoveOfficeRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::RemoveOfficeResponse>,
+            tonic::Status,
+        >;
+        /// For operators: predicts what the cluster would survive after a change, once its replicas have moved. Changes
+        /// nothing.
+        async fn preview_layout(
+            &self,
+            request: tonic::Request<super::PreviewLayoutRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::PreviewLayoutResponse>,
             tonic::Status,
         >;
         /// For operators: requests that an office's entire configuration be replaced. A second operator must approve with
@@ -28132,6 +28640,186 @@ pub mod cluster_service_server {
                     let inner = self.inner.clone();
                     let fut = async move {
                         let method = SetShardWeightSvc(inner);
+                        let codec = tonic_prost::ProstCodec::default();
+                        let mut grpc = tonic::server::Grpc::new(codec)
+                            .apply_compression_config(
+                                accept_compression_encodings,
+                                send_compression_encodings,
+                            )
+                            .apply_max_message_size_config(
+                                max_decoding_message_size,
+                                max_encoding_message_size,
+                            );
+                        let res = grpc.unary(method, req).await;
+                        Ok(res)
+                    };
+                    Box::pin(fut)
+                }
+                "/hansard.v1.ClusterService/CancelShards" => {
+                    #[allow(non_camel_case_types)]
+                    struct CancelShardsSvc<T: ClusterService>(pub Arc<T>);
+                    impl<
+                        T: ClusterService,
+                    > tonic::server::UnaryService<super::CancelShardsRequest>
+                    for CancelShardsSvc<T> {
+                        type Response = super::CancelShardsResponse;
+                        type Future = BoxFuture<
+                            tonic::Response<Self::Response>,
+                            tonic::Status,
+                        >;
+                        fn call(
+                            &mut self,
+                            request: tonic::Request<super::CancelShardsRequest>,
+                        ) -> Self::Future {
+                            let inner = Arc::clone(&self.0);
+                            let fut = async move {
+                                <T as ClusterService>::cancel_shards(&inner, request).await
+                            };
+                            Box::pin(fut)
+                        }
+                    }
+                    let accept_compression_encodings = self.accept_compression_encodings;
+                    let send_compression_encodings = self.send_compression_encodings;
+                    let max_decoding_message_size = self.max_decoding_message_size;
+                    let max_encoding_message_size = self.max_encoding_message_size;
+                    let inner = self.inner.clone();
+                    let fut = async move {
+                        let method = CancelShardsSvc(inner);
+                        let codec = tonic_prost::ProstCodec::default();
+                        let mut grpc = tonic::server::Grpc::new(codec)
+                            .apply_compression_config(
+                                accept_compression_encodings,
+                                send_compression_encodings,
+                            )
+                            .apply_max_message_size_config(
+                                max_decoding_message_size,
+                                max_encoding_message_size,
+                            );
+                        let res = grpc.unary(method, req).await;
+                        Ok(res)
+                    };
+                    Box::pin(fut)
+                }
+                "/hansard.v1.ClusterService/SetShard" => {
+                    #[allow(non_camel_case_types)]
+                    struct SetShardSvc<T: ClusterService>(pub Arc<T>);
+                    impl<
+                        T: ClusterService,
+                    > tonic::server::UnaryService<super::SetShardRequest>
+                    for SetShardSvc<T> {
+                        type Response = super::SetShardResponse;
+                        type Future = BoxFuture<
+                            tonic::Response<Self::Response>,
+                            tonic::Status,
+                        >;
+                        fn call(
+                            &mut self,
+                            request: tonic::Request<super::SetShardRequest>,
+                        ) -> Self::Future {
+                            let inner = Arc::clone(&self.0);
+                            let fut = async move {
+                                <T as ClusterService>::set_shard(&inner, request).await
+                            };
+                            Box::pin(fut)
+                        }
+                    }
+                    let accept_compression_encodings = self.accept_compression_encodings;
+                    let send_compression_encodings = self.send_compression_encodings;
+                    let max_decoding_message_size = self.max_decoding_message_size;
+                    let max_encoding_message_size = self.max_encoding_message_size;
+                    let inner = self.inner.clone();
+                    let fut = async move {
+                        let method = SetShardSvc(inner);
+                        let codec = tonic_prost::ProstCodec::default();
+                        let mut grpc = tonic::server::Grpc::new(codec)
+                            .apply_compression_config(
+                                accept_compression_encodings,
+                                send_compression_encodings,
+                            )
+                            .apply_max_message_size_config(
+                                max_decoding_message_size,
+                                max_encoding_message_size,
+                            );
+                        let res = grpc.unary(method, req).await;
+                        Ok(res)
+                    };
+                    Box::pin(fut)
+                }
+                "/hansard.v1.ClusterService/RemoveOffice" => {
+                    #[allow(non_camel_case_types)]
+                    struct RemoveOfficeSvc<T: ClusterService>(pub Arc<T>);
+                    impl<
+                        T: ClusterService,
+                    > tonic::server::UnaryService<super::RemoveOfficeRequest>
+                    for RemoveOfficeSvc<T> {
+                        type Response = super::RemoveOfficeResponse;
+                        type Future = BoxFuture<
+                            tonic::Response<Self::Response>,
+                            tonic::Status,
+                        >;
+                        fn call(
+                            &mut self,
+                            request: tonic::Request<super::RemoveOfficeRequest>,
+                        ) -> Self::Future {
+                            let inner = Arc::clone(&self.0);
+                            let fut = async move {
+                                <T as ClusterService>::remove_office(&inner, request).await
+                            };
+                            Box::pin(fut)
+                        }
+                    }
+                    let accept_compression_encodings = self.accept_compression_encodings;
+                    let send_compression_encodings = self.send_compression_encodings;
+                    let max_decoding_message_size = self.max_decoding_message_size;
+                    let max_encoding_message_size = self.max_encoding_message_size;
+                    let inner = self.inner.clone();
+                    let fut = async move {
+                        let method = RemoveOfficeSvc(inner);
+                        let codec = tonic_prost::ProstCodec::default();
+                        let mut grpc = tonic::server::Grpc::new(codec)
+                            .apply_compression_config(
+                                accept_compression_encodings,
+                                send_compression_encodings,
+                            )
+                            .apply_max_message_size_config(
+                                max_decoding_message_size,
+                                max_encoding_message_size,
+                            );
+                        let res = grpc.unary(method, req).await;
+                        Ok(res)
+                    };
+                    Box::pin(fut)
+                }
+                "/hansard.v1.ClusterService/PreviewLayout" => {
+                    #[allow(non_camel_case_types)]
+                    struct PreviewLayoutSvc<T: ClusterService>(pub Arc<T>);
+                    impl<
+                        T: ClusterService,
+                    > tonic::server::UnaryService<super::PreviewLayoutRequest>
+                    for PreviewLayoutSvc<T> {
+                        type Response = super::PreviewLayoutResponse;
+                        type Future = BoxFuture<
+                            tonic::Response<Self::Response>,
+                            tonic::Status,
+                        >;
+                        fn call(
+                            &mut self,
+                            request: tonic::Request<super::PreviewLayoutRequest>,
+                        ) -> Self::Future {
+                            let inner = Arc::clone(&self.0);
+                            let fut = async move {
+                                <T as ClusterService>::preview_layout(&inner, request).await
+                            };
+                            Box::pin(fut)
+                        }
+                    }
+                    let accept_compression_encodings = self.accept_compression_encodings;
+                    let send_compression_encodings = self.send_compression_encodings;
+                    let max_decoding_message_size = self.max_decoding_message_size;
+                    let max_encoding_message_size = self.max_encoding_message_size;
+                    let inner = self.inner.clone();
+                    let fut = async move {
+                        let method = PreviewLayoutSvc(inner);
                         let codec = tonic_prost::ProstCodec::default();
                         let mut grpc = tonic::server::Grpc::new(codec)
                             .apply_compression_config(
@@ -30265,6 +30953,9 @@ pub struct CreateHookResponse {
     /// The new webhook.
     #[prost(message, optional, tag = "1")]
     pub hook: ::core::option::Option<Hook>,
+    /// True if the change is stored at only one site so far. See Commit.provisional.
+    #[prost(bool, tag = "2")]
+    pub provisional: bool,
 }
 impl ::prost::Name for CreateHookResponse {
     const NAME: &'static str = "CreateHookResponse";
@@ -30345,6 +31036,9 @@ pub struct RotateHookResponse {
     /// The seq of the `hook_rotated` event.
     #[prost(uint64, tag = "1")]
     pub seq: u64,
+    /// True if the change is stored at only one site so far. See Commit.provisional.
+    #[prost(bool, tag = "2")]
+    pub provisional: bool,
 }
 impl ::prost::Name for RotateHookResponse {
     const NAME: &'static str = "RotateHookResponse";
@@ -30388,6 +31082,9 @@ pub struct ResumeHookResponse {
     /// The seq of the `hook_resumed` event.
     #[prost(uint64, tag = "1")]
     pub seq: u64,
+    /// True if the change is stored at only one site so far. See Commit.provisional.
+    #[prost(bool, tag = "2")]
+    pub provisional: bool,
 }
 impl ::prost::Name for ResumeHookResponse {
     const NAME: &'static str = "ResumeHookResponse";
@@ -30428,6 +31125,9 @@ pub struct RevokeHookResponse {
     /// The seq of the `hook_removed` event.
     #[prost(uint64, tag = "1")]
     pub seq: u64,
+    /// True if the change is stored at only one site so far. See Commit.provisional.
+    #[prost(bool, tag = "2")]
+    pub provisional: bool,
 }
 impl ::prost::Name for RevokeHookResponse {
     const NAME: &'static str = "RevokeHookResponse";

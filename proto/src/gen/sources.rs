@@ -26,4 +26,5 @@
     ("hansard/v1/hook.proto", include_str!("../../proto/hansard/v1/hook.proto")),
     ("hansard/v1/import.proto", include_str!("../../proto/hansard/v1/import.proto")),
     ("hansard/v1/preview.proto", include_str!("../../proto/hansard/v1/preview.proto")),
+    ("hansard/v1/layout.proto", include_str!("../../proto/hansard/v1/layout.proto")),
 ]

@@ -651,6 +651,22 @@ impl Unary for v1::SetShardWeightRequest {
     type Response = v1::SetShardWeightResponse;
     const PATH: &'static str = "hansard.v1.ClusterService/SetShardWeight";
 }
+impl Unary for v1::CancelShardsRequest {
+    type Response = v1::CancelShardsResponse;
+    const PATH: &'static str = "hansard.v1.ClusterService/CancelShards";
+}
+impl Unary for v1::SetShardRequest {
+    type Response = v1::SetShardResponse;
+    const PATH: &'static str = "hansard.v1.ClusterService/SetShard";
+}
+impl Unary for v1::RemoveOfficeRequest {
+    type Response = v1::RemoveOfficeResponse;
+    const PATH: &'static str = "hansard.v1.ClusterService/RemoveOffice";
+}
+impl Unary for v1::PreviewLayoutRequest {
+    type Response = v1::PreviewLayoutResponse;
+    const PATH: &'static str = "hansard.v1.ClusterService/PreviewLayout";
+}
 impl Unary for v1::SetOfficeRequest {
     type Response = v1::SetOfficeResponse;
     const PATH: &'static str = "hansard.v1.ClusterService/SetOffice";

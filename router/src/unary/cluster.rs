@@ -61,6 +61,7 @@ pub fn shown(view: Status, unconfirmed: bool) -> v1::GetClusterStatusResponse {
         strict_offices: view.strict_offices,
         failed_links: view.failed_links,
         shard_advice: view.shard_advice,
+        survival: view.survival,
         forming: view.forming,
         cut_off: view.cut_off.into_iter().map(shown_partitioned_office).collect(),
         doubted_time: view.doubted_time.map(|doubted| v1::DoubtedTime {
@@ -174,6 +175,16 @@ impl Serve for v1::RebalanceShardRequest {
     async fn serve(self, cx: &Cx<'_>) -> Result<Self::Response, Fault> {
         operate(cx, &self.request_id, || Ok(Command::RebalanceShard(shard(&self.shard)?))).await?;
         Ok(v1::RebalanceShardResponse {})
+    }
+}
+
+impl Serve for v1::RemoveOfficeRequest {
+    async fn serve(self, cx: &Cx<'_>) -> Result<Self::Response, Fault> {
+        cx.only_operators()?;
+        let request = fields::request(&self.request_id)?;
+        let site = wire::shards::site("site", &self.site).map_err(|error| Fault::Router(error.into()))?;
+        let action = AccountAction::RequestApproval(ApprovalAction::RemoveOffice(site));
+        Ok(v1::RemoveOfficeResponse { act: super::account::commit_with_approval(cx, request, &action).await? })
     }
 }
 

@@ -54,7 +54,11 @@ async fn reuse_or_create(
     let claimed = Content::text(ids.concat());
     let found = find(cx, &ids).await?.map(|room| fields::room(&room.id)).transpose()?;
     if let Some(room) = reused_room(cx, request, &claimed, found).await? {
-        return Ok(v1::OpenGroupTalkResponse { room: view(cx, room).await?, left_out: Vec::new() });
+        return Ok(v1::OpenGroupTalkResponse {
+            room: view(cx, room).await?,
+            left_out: Vec::new(),
+            provisional: cx.is_provisional(),
+        });
     }
     for person in people {
         rooms::exists(cx, *person).await?;
@@ -74,7 +78,11 @@ async fn reuse_or_create(
         reason: status::reason_of(&why).unwrap_or_default(),
         message: why.message,
     });
-    Ok(v1::OpenGroupTalkResponse { room: view(cx, room).await?, left_out: left_out.collect() })
+    Ok(v1::OpenGroupTalkResponse {
+        room: view(cx, room).await?,
+        left_out: left_out.collect(),
+        provisional: cx.is_provisional(),
+    })
 }
 
 /// The existing group DM to return, if any. The first attempt of a request decides, because members can change.

@@ -44,7 +44,7 @@ impl Serve for v1::CreateHookRequest {
             }
             return Err(fault);
         }
-        Ok(v1::CreateHookResponse { hook: Some(view(cx, room, person).await?) })
+        Ok(v1::CreateHookResponse { hook: Some(view(cx, room, person).await?), provisional: cx.is_provisional() })
     }
 }
 
@@ -54,7 +54,7 @@ impl Serve for v1::RotateHookRequest {
         let secret = convert::hook_secret(&self.secret_hash, &self.signing_secret).map_err(invalid)?;
         let action = |room| Action::RotateHook { room, person, secret };
         let seq = commit(cx, change(&self.request_id, &self.room, action, Bytes::new())?).await?;
-        Ok(v1::RotateHookResponse { seq })
+        Ok(v1::RotateHookResponse { seq, provisional: cx.is_provisional() })
     }
 }
 
@@ -63,7 +63,7 @@ impl Serve for v1::ResumeHookRequest {
         let person = fields::person("hook", &self.hook)?;
         let action = |room| Action::ResumeHook { room, person, skip: self.skip };
         let seq = commit(cx, change(&self.request_id, &self.room, action, Bytes::new())?).await?;
-        Ok(v1::ResumeHookResponse { seq })
+        Ok(v1::ResumeHookResponse { seq, provisional: cx.is_provisional() })
     }
 }
 
@@ -74,7 +74,7 @@ impl Serve for v1::RevokeHookRequest {
         let (request, room) = (revoke.request, revoke.room);
         let seq = commit(cx, revoke).await?;
         remove_bot(cx, request, room, person).await?;
-        Ok(v1::RevokeHookResponse { seq })
+        Ok(v1::RevokeHookResponse { seq, provisional: cx.is_provisional() })
     }
 }
 

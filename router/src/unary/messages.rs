@@ -108,7 +108,7 @@ impl Serve for v1::MarkReadRequest {
         let room = proposal.room;
         let committed = cx.edge.upstream.propose(cx.who, proposal, None).await.map_err(Fault::Node)?;
         cx.edge.notify_own_sessions(cx.who.person, Some(cx.session), OwnUpdate::ReadMark { room, seq: committed.seq });
-        Ok(v1::MarkReadResponse { seq: committed.seq })
+        Ok(v1::MarkReadResponse { seq: committed.seq, provisional: committed.provisional })
     }
 }
 
@@ -116,7 +116,7 @@ impl Serve for v1::MarkUnreadRequest {
     async fn serve(self, cx: &Cx<'_>) -> Result<Self::Response, Fault> {
         let action = |room| Action::MarkUnread { room, seq: self.seq };
         change_unread(cx, &self.request_id, &self.room, action).await?;
-        Ok(v1::MarkUnreadResponse {})
+        Ok(v1::MarkUnreadResponse { provisional: cx.is_provisional() })
     }
 }
 
@@ -124,7 +124,7 @@ impl Serve for v1::MarkRepliesReadRequest {
     async fn serve(self, cx: &Cx<'_>) -> Result<Self::Response, Fault> {
         let action = |room| Action::MarkRepliesRead { room, root: self.root_seq, seq: self.seq };
         change_unread(cx, &self.request_id, &self.room, action).await?;
-        Ok(v1::MarkRepliesReadResponse {})
+        Ok(v1::MarkRepliesReadResponse { provisional: cx.is_provisional() })
     }
 }
 
@@ -132,7 +132,7 @@ impl Serve for v1::MarkMentionReadRequest {
     async fn serve(self, cx: &Cx<'_>) -> Result<Self::Response, Fault> {
         let seq = fields::seq("seq", self.seq)?;
         change_unread(cx, &self.request_id, &self.room, |room| Action::MarkMentionRead { room, seq }).await?;
-        Ok(v1::MarkMentionReadResponse {})
+        Ok(v1::MarkMentionReadResponse { provisional: cx.is_provisional() })
     }
 }
 
@@ -154,7 +154,7 @@ impl Serve for v1::FollowThreadRequest {
         let target = fields::seq("root_seq", self.root_seq)?;
         let action = |room| Action::FollowThread { room, target, stop: self.stop };
         change_unread(cx, &self.request_id, &self.room, action).await?;
-        Ok(v1::FollowThreadResponse {})
+        Ok(v1::FollowThreadResponse { provisional: cx.is_provisional() })
     }
 }
 
@@ -173,7 +173,7 @@ impl Serve for v1::SaveMessageRequest {
             if self.remove { Action::Unsave { room, seq } } else { Action::Save { room, target: seq, remind_us } };
         cx.commit(Proposal { request, room, action, content: Bytes::new() }).await?;
         cx.notify_changed(v1::OwnState::Saved, Some(room));
-        Ok(v1::SaveMessageResponse {})
+        Ok(v1::SaveMessageResponse { provisional: cx.is_provisional() })
     }
 }
 

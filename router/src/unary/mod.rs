@@ -42,6 +42,8 @@ mod timed;
 mod views;
 mod walk;
 
+use std::sync::atomic::{AtomicBool, Ordering};
+
 use bytes::Bytes;
 pub use cluster::shown as shown_status;
 use hansard_domain::RoomId;
@@ -78,6 +80,8 @@ struct Cx<'a> {
     session: u64,
     /// Present if the caller accepts stale data for unreachable rooms.
     as_of: Option<&'a as_of::Oldest>,
+    /// Whether a change of this call has had a provisional ack.
+    provisional: &'a AtomicBool,
 }
 
 /// A request that the router can serve. Every row of the method table needs an implementation. `dispatch` generates
@@ -108,19 +112,19 @@ pub(crate) async fn call_any(
     method: &str,
     body: Option<Any>,
 ) -> Result<Any, Status> {
-    let response = call(Cx { edge, who, session, as_of: None }, method, Body::Any(body.unwrap_or_default())).await?;
+    let response = call(edge, who, session, method, Body::Any(body.unwrap_or_default())).await?;
     Ok(Any { type_url: type_url(&(response.full_name)()), value: response.bytes })
 }
 
 /// Handles a plain gRPC call.
 pub(crate) async fn call_bytes(edge: &Edge, who: &Principal, method: &str, body: Bytes) -> Result<Bytes, Status> {
-    let response = call(Cx { edge, who, session: 0, as_of: None }, method, Body::Bytes(body)).await?;
+    let response = call(edge, who, 0, method, Body::Bytes(body)).await?;
     Ok(response.bytes.into())
 }
 
 /// Handles a plain HTTP call, whose request and response are ProtoJSON.
 pub(crate) async fn call_json(edge: &Edge, who: &Principal, method: &str, body: Vec<u8>) -> Result<String, Status> {
-    let response = call(Cx { edge, who, session: 0, as_of: None }, method, Body::Json(body)).await?;
+    let response = call(edge, who, 0, method, Body::Json(body)).await?;
     json::encode_dynamic(&(response.full_name)(), &response.bytes).map_err(|error| {
         tracing::error!(%error, method, "failed to encode a response as JSON");
         status::new(Code::Internal, reason::INTERNAL, "this router cannot encode the response as JSON")
@@ -141,7 +145,8 @@ pub(crate) fn has_large_response(path: &str) -> bool {
     Method::find(path).is_some_and(|method| method.weight != Weight::Small)
 }
 
-async fn call(cx: Cx<'_>, path: &str, body: Body) -> Result<EncodedResponse, Status> {
+async fn call(edge: &Edge, who: &Principal, session: u64, path: &str, body: Body) -> Result<EncodedResponse, Status> {
+    let cx = Cx { edge, who, session, as_of: None, provisional: &AtomicBool::new(false) };
     let result = match authorize(&cx, path).await {
         Ok(method) => {
             if method.path == v1::SyncRoomsRequest::PATH {
@@ -213,6 +218,10 @@ impl Cx<'_> {
         }
     }
 
+    fn is_provisional(&self) -> bool {
+        self.provisional.load(Ordering::Relaxed)
+    }
+
     /// Commits a proposal, after waiting for the caller's message rate limit if necessary.
     async fn commit(&self, proposal: Proposal) -> Result<Option<v1::Commit>, Fault> {
         if let Some(wait) = self.edge.paced(self.who, &self.edge.sessions.rate(self.who.person), &proposal.action) {
@@ -220,6 +229,7 @@ impl Cx<'_> {
         }
         let room = proposal.room.to_string();
         let committed = self.edge.upstream.propose(self.who, proposal, None).await.map_err(Fault::Node)?;
+        self.provisional.fetch_or(committed.provisional, Ordering::Relaxed);
         Ok(Some(v1::Commit {
             room,
             seq: committed.seq,

@@ -40,7 +40,7 @@ impl Serve for v1::CreateRoomRequest {
         let content = Content { name: Some(name), topic, confirmed, ..Content::default() };
         let claimed = Content { text: Some(visibility_name.to_owned()), ..content.clone() };
         let room = claim_and_create(cx, request, &self.home, visibility, claimed, &content).await?;
-        Ok(v1::CreateRoomResponse { room: view(cx, room).await? })
+        Ok(v1::CreateRoomResponse { room: view(cx, room).await?, provisional: cx.is_provisional() })
     }
 }
 
@@ -87,7 +87,7 @@ impl Serve for v1::OpenDirectRoomRequest {
         let room =
             room_ids::create(cx, |cluster| RoomId::derive_direct(cluster, cx.who.person, peer), creation).await?;
         cx.edge.notify_own_sessions(peer, None, OwnUpdate::Added { room });
-        Ok(v1::OpenDirectRoomResponse { room: view(cx, room).await? })
+        Ok(v1::OpenDirectRoomResponse { room: view(cx, room).await?, provisional: cx.is_provisional() })
     }
 }
 
@@ -130,7 +130,7 @@ impl Serve for v1::SetRoomNotifyRequest {
         cx.commit(change(&self.request_id, &self.room, |room| Action::SetNotify { room, notify }, Bytes::new())?)
             .await?;
         cx.notify_changed(v1::OwnState::RoomNotify, Some(fields::room(&self.room)?));
-        Ok(v1::SetRoomNotifyResponse {})
+        Ok(v1::SetRoomNotifyResponse { provisional: cx.is_provisional() })
     }
 }
 

@@ -1,13 +1,14 @@
-//! Adds shards and sets their weights, and gives other calls a current count of the shards.
+//! Adds and changes shards, and gives other calls a current count of the shards.
 
 use std::collections::BTreeSet;
 
 use hansard_domain::Refusal;
+use hansard_domain::meta::identity::AccountAction;
 use hansard_proto::cluster::v1::node_call::Call;
 use hansard_proto::cluster::v1::node_reply::Outcome;
 use hansard_proto::cluster::v1::operate::Command;
 use hansard_proto::cluster::v1::{AddShards, ReadStatus, SetShardWeight, Status};
-use hansard_proto::convert::shards;
+use hansard_proto::convert::{layout, shards};
 use hansard_proto::{fields, status, v1};
 use hansard_router_base::limits::STATUS_CONFIRM;
 use hansard_router_base::reason;
@@ -36,6 +37,23 @@ impl Serve for v1::AddShardsRequest {
         refuse_older_peers(&views.collect::<Vec<_>>())?;
         change_shards(cx, &self.request_id, Command::AddShards(command)).await?;
         Ok(v1::AddShardsResponse {})
+    }
+}
+
+impl Serve for v1::CancelShardsRequest {
+    async fn serve(self, cx: &Cx<'_>) -> Result<Self::Response, Fault> {
+        change_shards(cx, &self.request_id, Command::CancelShards(true)).await?;
+        Ok(v1::CancelShardsResponse {})
+    }
+}
+
+impl Serve for v1::SetShardRequest {
+    async fn serve(self, cx: &Cx<'_>) -> Result<Self::Response, Fault> {
+        cx.only_operators()?;
+        let request = fields::request(&self.request_id)?;
+        let change = layout::shard_change_of(&self.change.unwrap_or_default());
+        let action = AccountAction::RequestApproval(change.map_err(|error| Fault::Router(error.into()))?);
+        Ok(v1::SetShardResponse { act: super::account::commit_with_approval(cx, request, &action).await? })
     }
 }
 

@@ -82,7 +82,7 @@ impl Serve for v1::RemindUnacknowledgedRequest {
         let target = fields::seq("seq", self.seq)?;
         cx.commit(change(&self.request_id, &self.room, |room| Action::RemindNow { room, target }, Bytes::new())?)
             .await?;
-        Ok(v1::RemindUnacknowledgedResponse {})
+        Ok(v1::RemindUnacknowledgedResponse { provisional: cx.is_provisional() })
     }
 }
 

@@ -195,6 +195,22 @@ tests:
       - expr: ALERTS{alertname="HansardKeysEnd",alertstate="firing"}
         eval_time: 22h
         exp_samples: [{labels: 'ALERTS{alertname="HansardKeysEnd",alertstate="firing",severity="page"}', value: 1}]
+  # Shards are degraded and forming for the first hour.
+  - interval: 5m
+    input_series:
+      - {series: 'hansard_node_degraded_shards{instance="n0"}', values: '2x11 0x12'}
+      - {series: 'hansard_node_forming_shards{instance="n0"}', values: '1x11 0x12'}
+    promql_expr_test:
+      - {expr: 'ALERTS{alertname="HansardRedundancyLow",alertstate="firing"}', eval_time: 10m, exp_samples: []}
+      - expr: count(ALERTS{alertname="HansardRedundancyLow",alertstate="firing"})
+        eval_time: 30m
+        exp_samples: [{labels: '{}', value: 1}]
+      - {expr: 'ALERTS{alertname="HansardRedundancyLow"}', eval_time: 90m, exp_samples: []}
+      - {expr: 'ALERTS{alertname="HansardShardsForming",alertstate="firing"}', eval_time: 10m, exp_samples: []}
+      - expr: count(ALERTS{alertname="HansardShardsForming",alertstate="firing"})
+        eval_time: 30m
+        exp_samples: [{labels: '{}', value: 1}]
+      - {expr: 'ALERTS{alertname="HansardShardsForming"}', eval_time: 90m, exp_samples: []}
   # A node has nothing to lead in the first two hours. A shard is full from the fourth hour.
   - interval: 5m
     input_series:

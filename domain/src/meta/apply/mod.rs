@@ -222,7 +222,8 @@ fn record(
         MetaAction::Failover(FailoverAction::HandOver { shard, successor, .. }) => {
             (header.subject_shard, header.node) = (Some(*shard), Some(successor.node));
         }
-        MetaAction::Failover(FailoverAction::Begin { .. }) | MetaAction::Shards(ShardAction::Add { .. }) => {}
+        MetaAction::Failover(FailoverAction::Begin { .. })
+        | MetaAction::Shards(ShardAction::Add { .. } | ShardAction::Cancel) => {}
         MetaAction::OrderPlacement { shard, .. }
         | MetaAction::Shards(
             ShardAction::Place { shard, .. }

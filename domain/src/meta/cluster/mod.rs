@@ -6,5 +6,7 @@ pub(super) mod nodes;
 pub(super) mod offices;
 pub(super) mod pending_homes;
 pub(super) mod placement;
+pub mod preview;
 pub(super) mod restore;
+pub(super) mod shard_sites;
 pub(super) mod shards;

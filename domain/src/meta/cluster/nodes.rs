@@ -2,7 +2,7 @@
 
 use crate::base::ids::NodeId;
 use crate::base::refusal::Refusal;
-use crate::level::{NODE_SLOT_REUSE, PROOFS};
+use crate::level::{NODE_SLOT_REUSE, PROOFS, REVERSIBLE_LAYOUT};
 use crate::limits::{CROWDED_NODES, MAX_KNOWN_NODES, MAX_NODE_TEXT_BYTES, MAX_NODES};
 use crate::meta::model::placement::{Node, NodeInfo, NodeKey, NodeState};
 use crate::meta::rows::encoding::encode_node_row;
@@ -75,8 +75,14 @@ pub(super) fn check(info: &NodeInfo) -> Result<(), Refusal> {
     if is_valid { Ok(()) } else { Err(Refusal::InvalidContent) }
 }
 
+/// Activates a standby node, or cancels a decommission. A failover may be ignoring a decommissioning node's replicas, so
+/// it must finish first.
 pub(in crate::meta) fn activate(stage: &mut Stage<'_>, view: &mut MetaView, id: NodeId) -> Result<(), Refusal> {
-    transition(stage, view, id, &[NodeState::Standby], NodeState::Active)
+    let may_return = view.level() >= REVERSIBLE_LAYOUT
+        && !view.is_fenced(id)
+        && view.failovers.values().all(|failover| failover.shards.is_empty());
+    let from: &[_] = if may_return { &[NodeState::Standby, NodeState::Decommissioning] } else { &[NodeState::Standby] };
+    transition(stage, view, id, from, NodeState::Active)
 }
 
 pub(in crate::meta) fn decommission(stage: &mut Stage<'_>, view: &mut MetaView, id: NodeId) -> Result<(), Refusal> {

@@ -1,8 +1,8 @@
 //! Configures an office, and chooses its home shards. The controller then moves their replicas.
 
-use super::{pending_homes, placement};
+use super::{pending_homes, placement, shards};
 use crate::base::refusal::Refusal;
-use crate::level::OFFICES;
+use crate::level::{OFFICES, REVERSIBLE_LAYOUT};
 use crate::limits::MAX_OFFICES;
 use crate::meta::model::office::{FormerLease, Home, Office, OfficePlan};
 use crate::meta::model::orders::Orders;
@@ -64,7 +64,7 @@ pub(in crate::meta) fn set(
             continue;
         }
         let place = &view.shards[ordinal];
-        // A confined shard keeps its home, because it could never get it back.
+        // A confined shard keeps its home, because a number of shards could not give it back.
         let is_at_home = chosen.contains(&ordinal) || (place.is_confined() && place.is_home(site));
         let home = is_at_home.then(|| Home { site: site.to_owned(), form: plan.form });
         if (home.is_some() || place.is_home(site)) && home != place.home {
@@ -83,6 +83,31 @@ pub(super) fn remove_all(stage: &mut Stage<'_>, view: &mut MetaView) {
     }
 }
 
+/// Checks that an office can be removed. It must have no nodes, because those could still be using its lease.
+pub(in crate::meta) fn check_removal(view: &MetaView, site: &str) -> Result<(), Refusal> {
+    if view.level() < REVERSIBLE_LAYOUT {
+        Err(Refusal::LevelTooLow)
+    } else if !view.offices.contains_key(site) {
+        Err(Refusal::OfficeUnknown)
+    } else if view.live_nodes().any(|node| node.info.site == site) {
+        Err(Refusal::OfficeInUse)
+    } else {
+        Ok(())
+    }
+}
+
+/// Applies an approved removal. The office's remaining shards lose their home.
+pub(in crate::meta) fn remove(stage: &mut Stage<'_>, view: &mut MetaView, site: &str) -> Result<(), Refusal> {
+    check_removal(view, site)?;
+    for place in view.shards_at(site).cloned().collect::<Vec<_>>() {
+        placement::replace(stage, view, ShardPlace { home: None, ..place });
+    }
+    shards::clear_forming_homes(stage, view, site);
+    stage.put(Table::Office, site.as_bytes(), None);
+    view.offices.remove(site);
+    Ok(())
+}
+
 /// Returns the longer, previous lease that an office may still use if it does not learn of the new one. The office last
 /// reached `meta` before now, so it will have stopped after twice that lease, however its clock drifts.
 fn former_lease(before: &Office, lease_s: u64, time_us: i64) -> Option<FormerLease> {
@@ -93,8 +118,8 @@ fn former_lease(before: &Office, lease_s: u64, time_us: i64) -> Option<FormerLea
     longer.reduce(|a, b| FormerLease { lease_s: a.lease_s.max(b.lease_s), expires_us: a.expires_us.max(b.expires_us) })
 }
 
-/// Whether an office may take this shard. A confined shard gets a home only when it is added.
-fn is_company_wide(place: &ShardPlace) -> bool {
+/// Whether an office may take this shard. A confined shard gets a home only if operators name it.
+pub(super) fn is_company_wide(place: &ShardPlace) -> bool {
     place.home.is_none() && !place.is_confined()
 }
 

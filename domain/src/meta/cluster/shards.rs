@@ -7,7 +7,7 @@ use super::placement;
 use crate::base::bug::{self, Bug};
 use crate::base::ids::{NodeId, PersonId, ShardId};
 use crate::base::refusal::Refusal;
-use crate::level::ADDED_SHARDS;
+use crate::level::{ADDED_SHARDS, REVERSIBLE_LAYOUT};
 use crate::limits::{MAX_CONFINED_SITES, MAX_SHARDS, MAX_SHARDS_PER_NODE, MAX_WEIGHT, REPLICAS};
 use crate::meta::command::MetaCommand;
 use crate::meta::command::shards::ShardAction;
@@ -15,7 +15,7 @@ use crate::meta::context::Checked;
 use crate::meta::model::office::{Form, Home, SiteName};
 use crate::meta::model::placement::{Node, NodeState, ShardPlace};
 use crate::meta::rows::audit::holds_row;
-use crate::meta::rows::encoding::{FORMING_ORDINAL, encode_shard};
+use crate::meta::rows::encoding::{CANCELLED_ORDINAL, FORMING_ORDINAL, encode_shard};
 use crate::meta::view::MetaView;
 use crate::stage::Stage;
 use crate::store::rows::Table;
@@ -30,6 +30,7 @@ pub(in crate::meta) fn apply(
         _ if view.level() < ADDED_SHARDS => Err(Refusal::LevelTooLow),
         ShardAction::Add { count, office, confined } => add(stage, view, command, *count, *office, confined),
         ShardAction::SetWeight { shard, weight } => set_weight(stage, view, *shard, *weight),
+        ShardAction::Cancel => cancel(stage, view),
         _ if command.actor != PersonId::SYSTEM => Err(Refusal::NotAllowed),
         ShardAction::Place { shard, voters } => place(stage, view, *shard, voters),
         ShardAction::GiveUp { shard, unconfined } => give_up(stage, view, *shard, *unconfined),
@@ -65,8 +66,30 @@ fn add(
     Ok(())
 }
 
+/// Removes the forming shards. The id of each placed one is kept, so that its voters know to delete their replicas.
+fn cancel(stage: &mut Stage<'_>, view: &mut MetaView) -> Result<(), Refusal> {
+    if view.level() < REVERSIBLE_LAYOUT {
+        return Err(Refusal::LevelTooLow);
+    }
+    let added: Vec<ShardPlace> = view.forming.values().cloned().collect();
+    if added.is_empty() {
+        return Err(Refusal::NothingToCancel);
+    }
+    if view.cancelled.len() >= MAX_SHARDS {
+        // At worst, a node that has been down since then keeps a replica without rooms.
+        std::mem::take(&mut view.cancelled).iter().for_each(|shard| stage.put(Table::Shard, shard.as_bytes(), None));
+    }
+    for place in added {
+        let is_placed = !place.voters.is_empty();
+        stage.put(Table::Shard, place.shard.as_bytes(), is_placed.then(|| encode_shard(CANCELLED_ORDINAL, &place)));
+        view.cancelled.extend(is_placed.then_some(place.shard));
+        view.forming.remove(&place.shard);
+    }
+    Ok(())
+}
+
 /// Returns the home of an office's new shards. They have the form of its existing shards.
-fn home_at(view: &MetaView, site: &str) -> Result<Home, Refusal> {
+pub(super) fn home_at(view: &MetaView, site: &str) -> Result<Home, Refusal> {
     if !view.offices.contains_key(site) {
         return Err(Refusal::OfficeUnknown);
     }
@@ -156,7 +179,7 @@ fn set_weight(stage: &mut Stage<'_>, view: &mut MetaView, shard: ShardId, weight
     Ok(())
 }
 
-/// Takes the home from the forming shards of an office that is being failed over, as its open shards lose theirs.
+/// Takes the home from the forming shards of an office that is failed over or removed, as its open shards lose theirs.
 pub(super) fn clear_forming_homes(stage: &mut Stage<'_>, view: &mut MetaView, site: &str) {
     for place in view.forming.values().filter(|place| place.is_home(site)).cloned().collect::<Vec<_>>() {
         put_forming(stage, view, ShardPlace { home: None, ..place });
@@ -191,6 +214,6 @@ fn put_forming(stage: &mut Stage<'_>, view: &mut MetaView, place: ShardPlace) {
     view.forming.insert(place.shard, place);
 }
 
-fn active(view: &MetaView) -> impl Iterator<Item = &Node> {
+pub(super) fn active(view: &MetaView) -> impl Iterator<Item = &Node> {
     view.nodes.values().filter(|node| node.state == NodeState::Active)
 }

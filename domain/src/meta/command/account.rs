@@ -12,8 +12,8 @@ use crate::base::ids::{CredentialId, GroupId, PersonId};
 use crate::base::kind::Kind;
 use crate::base::wire::{CodecError, Reader, Write};
 use crate::level::{
-    ACCOUNT_EXPIRY, ACCOUNTS, GOVERNED_CONTENT, IMPORTS, LIMITED_SCOPES, LOST_SHARDS, MIN_RETENTION, OFFICES, SOCIAL,
-    STATUSES, STRICT_OFFICES, TRUSTED_TIME, TWO_PERSON_RULE,
+    ACCOUNT_EXPIRY, ACCOUNTS, GOVERNED_CONTENT, IMPORTS, LIMITED_SCOPES, LOST_SHARDS, MIN_RETENTION, OFFICES,
+    REVERSIBLE_LAYOUT, SOCIAL, STATUSES, STRICT_OFFICES, TRUSTED_TIME, TWO_PERSON_RULE,
 };
 use crate::limits::{MAX_DATA_BYTES, MAX_ISSUER_BYTES, MAX_NOTES_BYTES, MAX_PAGE, MAX_SUBJECT_BYTES};
 use crate::meta::model::account::NotesKind;
@@ -181,6 +181,9 @@ impl AccountAction {
             }
             Self::RequestApproval(ApprovalAction::SetOffice(plan)) if plan.strict.is_some() => STRICT_OFFICES,
             Self::RequestApproval(ApprovalAction::SetOffice(_) | ApprovalAction::Failover { .. }) => OFFICES,
+            Self::RequestApproval(ApprovalAction::SetShard { .. } | ApprovalAction::RemoveOffice(_)) => {
+                REVERSIBLE_LAYOUT
+            }
             Self::RequestApproval(ApprovalAction::DeclareLost { .. }) => LOST_SHARDS,
             Self::RequestApproval(ApprovalAction::TrustClocks { .. }) => TRUSTED_TIME,
             Self::RequestApproval(ApprovalAction::LockOut(_) | ApprovalAction::ChangeSignIns(_)) => TWO_PERSON_RULE,

@@ -23,7 +23,7 @@ use crate::base::ids::{ClusterId, NodeId, PersonId, RequestId, RoomId, ShardId};
 use crate::base::kind::Kind;
 use crate::base::wire::{CodecError, Reader, Write};
 use crate::crypto::envelope::{Envelope, Salt};
-use crate::level::{ACCOUNTS, ADDED_SHARDS, FIRST, OFFICES, PLACEMENT_ORDERS, TRUSTED_TIME};
+use crate::level::{ACCOUNTS, ADDED_SHARDS, FIRST, OFFICES, PLACEMENT_ORDERS, REVERSIBLE_LAYOUT, TRUSTED_TIME};
 use crate::limits::{
     MAX_ISSUER_BYTES, MAX_META_BYTES, MAX_META_COMMANDS, MAX_NODES, MAX_REASON_BYTES, MAX_SHARDS, MAX_SUBJECT_BYTES,
     MAX_TOKEN_ID_BYTES,
@@ -203,6 +203,7 @@ impl MetaAction {
             Self::Failover(_) => OFFICES,
             Self::RecordTime(_) => TRUSTED_TIME,
             Self::OrderPlacement { .. } => PLACEMENT_ORDERS,
+            Self::Shards(ShardAction::Cancel) => REVERSIBLE_LAYOUT,
             Self::Shards(_) => ADDED_SHARDS,
             _ => FIRST,
         }
@@ -342,9 +343,12 @@ impl MetaAction {
             Kind::PlacementOrdered => {
                 Self::OrderPlacement { shard: ShardId::from_bytes(r.array()?), order: Order::decode(r)? }
             }
-            Kind::ShardsAdded | Kind::ShardPlaced | Kind::ShardOpened | Kind::ShardWeightSet | Kind::ShardGivenUp => {
-                Self::Shards(ShardAction::decode(kind, r)?)
-            }
+            Kind::ShardsAdded
+            | Kind::ShardPlaced
+            | Kind::ShardOpened
+            | Kind::ShardWeightSet
+            | Kind::ShardGivenUp
+            | Kind::ShardsCancelled => Self::Shards(ShardAction::decode(kind, r)?),
             _ => return Self::decode_user_action(kind, content),
         };
         r.end()?;

@@ -45,6 +45,8 @@ pub enum ShardAction {
     },
     /// Sets an open shard's share of new rooms and users.
     SetWeight { shard: ShardId, weight: u32 },
+    /// Removes the added shards that are still forming.
+    Cancel,
 }
 
 impl ShardAction {
@@ -56,6 +58,7 @@ impl ShardAction {
             Self::GiveUp { .. } => Kind::ShardGivenUp,
             Self::Open { .. } => Kind::ShardOpened,
             Self::SetWeight { .. } => Kind::ShardWeightSet,
+            Self::Cancel => Kind::ShardsCancelled,
         }
     }
 
@@ -81,6 +84,7 @@ impl ShardAction {
                 holds_revision.put(out);
                 policy_version.put(out);
             }
+            Self::Cancel => {}
             Self::SetWeight { shard, weight } => {
                 shard.put(out);
                 out.put_varint(u64::from(*weight));
@@ -104,6 +108,7 @@ impl ShardAction {
                 shard: Field::read(r)?,
                 weight: u32::try_from(r.varint()?).map_err(|_| r.malformed())?,
             },
+            Kind::ShardsCancelled => Self::Cancel,
             _ => return Err(r.malformed()),
         })
     }

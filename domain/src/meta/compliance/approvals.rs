@@ -12,7 +12,7 @@ use crate::base::ids::PersonId;
 use crate::base::kind::Kind;
 use crate::base::refusal::Refusal;
 use crate::level::TWO_PERSON_RULE;
-use crate::meta::cluster::{failover, lost_shards, offices};
+use crate::meta::cluster::{failover, lost_shards, offices, shard_sites};
 use crate::meta::context::{Checked, Cx};
 use crate::meta::identity::roles::apply_role;
 use crate::meta::identity::{directory_token, revocation, roles};
@@ -55,6 +55,14 @@ pub(in crate::meta) fn request(cx: &mut Cx<'_, '_>, action: ApprovalAction) -> C
         }
     } else if let ApprovalAction::SetOffice(plan) = &action {
         if let Err(refusal) = offices::check(cx.view, plan) {
+            return Ok(Err(refusal));
+        }
+    } else if let ApprovalAction::SetShard { ordinal, change } = action {
+        if let Err(refusal) = shard_sites::changed(cx.view, ordinal, change) {
+            return Ok(Err(refusal));
+        }
+    } else if let ApprovalAction::RemoveOffice(site) = action {
+        if let Err(refusal) = offices::check_removal(cx.view, site.as_str()) {
             return Ok(Err(refusal));
         }
     } else if let ApprovalAction::TrustClocks { time_us } = action {
@@ -128,6 +136,10 @@ pub(in crate::meta) fn decide(cx: &mut Cx<'_, '_>, number: u64, approve: bool) -
             let time_us = clock::at_least_trusted(cx.stage, cx.time_us)?;
             offices::set(cx.stage, cx.view, &plan, time_us)
         }
+        (_, ApprovalAction::SetShard { ordinal, change }) if approve => {
+            shard_sites::set(cx.stage, cx.view, ordinal, change)
+        }
+        (_, ApprovalAction::RemoveOffice(site)) if approve => offices::remove(cx.stage, cx.view, site.as_str()),
         (_, ApprovalAction::TrustClocks { time_us }) if approve => {
             clock::trust_time(cx.stage, time_us)?;
             Ok(())

@@ -5,6 +5,7 @@ use super::attributes::Attribute;
 use super::audit::{MinRetention, RetentionTarget};
 use super::encoding::read_row;
 use super::office::{OfficePlan, SiteName};
+use super::shard_change::ShardChange;
 use crate::base::ids::{ErasureId, HoldId, PersonId, ScopeId};
 use crate::base::wire::{CodecError, Reader, Write};
 use crate::limits::{MAX_OPEN_APPROVALS, MAX_OPERATORS};
@@ -56,6 +57,13 @@ pub enum ApprovalAction {
     ChangeSignIns(PersonId),
     /// Configures an office and its number of home shards. Requires feature level 3.
     SetOffice(OfficePlan),
+    /// Changes the home or the sites of the shard with this ordinal. Requires feature level 5.
+    SetShard {
+        ordinal: u16,
+        change: ShardChange,
+    },
+    /// Removes an office that has no nodes left. Requires feature level 5.
+    RemoveOffice(SiteName),
     /// Fences a lost office, and fails its shards over to their off-site replicas. Requires feature level 3.
     Failover {
         site: SiteName,
@@ -168,6 +176,15 @@ impl ApprovalAction {
                 site.put(out);
                 destroyed.put(out);
             }
+            Self::SetShard { ordinal, change } => {
+                out.put_u8(21);
+                ordinal.put(out);
+                change.put(out);
+            }
+            Self::RemoveOffice(site) => {
+                out.put_u8(22);
+                site.put(out);
+            }
             Self::DeclareLost { ordinal, unconfine } => {
                 out.put_u8(25);
                 ordinal.put(out);
@@ -210,6 +227,8 @@ impl ApprovalAction {
             18 => Ok(Self::SetOffice(Field::read(r)?)),
             19 => Ok(Self::Failover { site: Field::read(r)?, destroyed: Field::read(r)? }),
             20 => Ok(Self::Import(Field::read(r)?)),
+            21 => Ok(Self::SetShard { ordinal: r.u16()?, change: Field::read(r)? }),
+            22 => Ok(Self::RemoveOffice(Field::read(r)?)),
             25 => Ok(Self::DeclareLost { ordinal: Field::read(r)?, unconfine: Field::read(r)? }),
             _ => Err(r.malformed()),
         }

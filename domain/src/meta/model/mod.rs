@@ -17,4 +17,5 @@ pub(super) mod placement;
 pub(super) mod policy;
 pub(super) mod push;
 pub(super) mod revoked_tokens;
+pub(super) mod shard_change;
 pub(super) mod social;

@@ -66,7 +66,7 @@ pub struct ShardPlace {
     pub observers: Vec<NodeId>,
     /// The shard's share of new rooms and users, relative to other shards. With 0 it gets none.
     pub weight: u32,
-    /// The only sites that may have replicas, sorted. Empty if the shard is not confined. This never changes.
+    /// The only sites that may have replicas. The first one has the files. Empty if the shard is not confined.
     pub confined: Vec<String>,
 }
 

@@ -24,6 +24,8 @@ const VERSION: u8 = 1;
 pub(in crate::meta) const META_ORDINAL: u16 = u16::MAX;
 /// The ordinal in the rows of forming shards, which have none yet.
 pub(in crate::meta) const FORMING_ORDINAL: u16 = u16::MAX - 1;
+/// The ordinal in the rows of shards whose addition was cancelled.
+pub(in crate::meta) const CANCELLED_ORDINAL: u16 = u16::MAX - 2;
 
 pub(in crate::meta) fn subject_key(issuer: &str, subject: &str) -> [u8; 32] {
     let mut hash = Sha256::new();

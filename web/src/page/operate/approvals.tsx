@@ -32,7 +32,7 @@ export function ApprovalRequests({ only }: { only?: keyof DeedJson }): VNode | n
 }
 
 /** Describes the change that an approval request asks for. */
-function textOf({ what = {}, askedBy = '', setOffice, rescue, importManifest }: ActJson): string {
+function textOf({ what = {}, askedBy = '', setOffice, setShard, removeOffice, rescue, importManifest }: ActJson): string {
   const name = (id = ''): string => nameOf(personOf(id).value);
   const requester = name(askedBy);
   const { setOperator, setOfficer, giveScope, liftHold, keepLess, putUpBook, resetPassword, endTokens } = what;
@@ -64,6 +64,15 @@ function textOf({ what = {}, askedBy = '', setOffice, rescue, importManifest }: 
   if (what.believeTime) return t('act-believe-time', { who: requester });
   if (importManifest) return t('act-import', { who: requester, source: importManifest.source ?? '' });
   if (rescue) return t('act-rescue', { who: requester, site: rescue.office ?? '', gone: rescue.gone ? 'yes' : 'no' });
+  if (removeOffice) return t('act-remove-office', { who: requester, site: removeOffice });
+  if (setShard) {
+    const { shard = '', home, addSite, removeSite, spread, unconfine } = setShard;
+    if (home) return t('act-shard-home', { who: requester, shard, site: home });
+    if (addSite) return t('act-shard-add-site', { who: requester, shard, site: addSite });
+    if (removeSite) return t('act-shard-remove-site', { who: requester, shard, site: removeSite });
+    if (spread) return t('act-shard-spread', { who: requester, shard });
+    if (unconfine) return t('act-shard-unconfine', { who: requester, shard });
+  }
   if (setOffice) {
     const hours = (span = '0s'): number => Number.parseFloat(span) / HOUR_S;
     return t('act-set-office', {

@@ -4,5 +4,6 @@ mod certificates;
 pub(super) mod coordination;
 mod isolated_offices;
 pub(super) mod operate;
+pub(super) mod preview;
 mod shard_size;
 pub(super) mod status_view;

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use hansard_domain::level::{ADDED_SHARDS, PLACEMENT_ORDERS};
+use hansard_domain::level::{ADDED_SHARDS, PLACEMENT_ORDERS, REVERSIBLE_LAYOUT};
 use hansard_domain::meta::compliance::approvals::{
     ApprovalAction, ApprovalState, approval_request, approval_requested_at, open_approval_requests,
 };
@@ -63,7 +63,10 @@ pub(crate) async fn operate(
             let person = id_of_bytes("revoke_person", person)?;
             return revoke_person(node, &replica, principal.person, request, person).await;
         }
-        Command::JoinNode(id) => MetaAction::ActivateNode(*id),
+        Command::JoinNode(id) => {
+            check_return(node, &view, *id)?;
+            MetaAction::ActivateNode(*id)
+        }
         Command::DecommissionNode(id) => MetaAction::DecommissionNode(*id),
         Command::TransferLeader(params) => {
             let shard = shard_named(&view, &params.shard)?;
@@ -108,6 +111,10 @@ pub(crate) async fn operate(
             check_certificates(node, &replica, principal.person, request, &params.confined).await?;
             MetaAction::Shards(addition)
         }
+        Command::CancelShards(_) if view.level() < REVERSIBLE_LAYOUT => {
+            return Err(status::from_refusal(Refusal::LevelTooLow));
+        }
+        Command::CancelShards(_) => MetaAction::Shards(ShardAction::Cancel),
         Command::SetShardWeight(params) => {
             let (shard, weight) = (shard_named(&view, &params.shard)?, shards::weight(Some(params.weight))?);
             MetaAction::Shards(ShardAction::SetWeight { shard, weight })
@@ -224,7 +231,7 @@ async fn record_placement_order(
     Ok(wire::Done::default())
 }
 
-/// Refuses to add confined shards that could not form, because an addition cannot be cancelled.
+/// Refuses to add confined shards that could not form, because they would block the new rooms of their sites.
 async fn check_certificates(
     node: &Node,
     replica: &MetaShard,
@@ -239,8 +246,26 @@ async fn check_certificates(
     if is_retry { Ok(()) } else { Err(precondition_failed(problem)) }
 }
 
+/// Refuses to cancel the decommission of a node that may have a replica from before a forced failover. The failover did
+/// not wait for that node, so the replica may have entries that the shard has given up.
+fn check_return(node: &Node, view: &MetaView, id: NodeId) -> Result<(), Status> {
+    let is_leaving = view.nodes.get(&id).is_some_and(|row| row.state == NodeState::Decommissioning);
+    let hosts = |shard| match id == node.member.local.id {
+        true => node.member.host.replica(shard).is_some(),
+        false => placement::replica_reports::of_peers(&node.member, shard).contains_key(&id),
+    };
+    let failed_over = view.shard_failovers.keys().filter_map(|shard| view.place(*shard));
+    let mut unplaced = failed_over.filter(|place| !place.has_replica(id));
+    if is_leaving && !view.is_fenced(id) && unplaced.any(|place| hosts(place.shard) || !hosts(ShardId::META)) {
+        let text = "the node may still have an outdated replica of a failed-over shard: keep it running, and try again \
+                    in a few minutes";
+        return Err(precondition_failed(text.to_owned()));
+    }
+    Ok(())
+}
+
 /// Refuses a leadership transfer that can never succeed, so that the caller does not wait for it.
-fn check_transfer(view: &MetaView, shard: ShardId, to: NodeId) -> Result<(), Status> {
+pub(super) fn check_transfer(view: &MetaView, shard: ShardId, to: NodeId) -> Result<(), Status> {
     let name = live_node_name(view, to)?;
     match view.place(shard).is_some_and(|place| place.voters.contains(&to)) {
         true => Ok(()),
@@ -255,7 +280,7 @@ fn check_transfer(view: &MetaView, shard: ShardId, to: NodeId) -> Result<(), Sta
 }
 
 /// Refuses a replica move that can never succeed. A move that an earlier attempt completed may be requested again.
-fn check_move(view: &MetaView, shard: ShardId, from: NodeId, to: NodeId) -> Result<(), Status> {
+pub(super) fn check_move(view: &MetaView, shard: ShardId, from: NodeId, to: NodeId) -> Result<(), Status> {
     let name = live_node_name(view, to)?;
     if view.place(shard).is_some_and(|place| !view.allows_node(place, to)) {
         return Err(status::from_refusal(Refusal::OutsideConfinement));
@@ -291,7 +316,7 @@ fn precondition_failed(message: String) -> Status {
 }
 
 /// Finds a shard by its id, or by its name in the cluster status.
-fn shard_named(view: &MetaView, text: &str) -> Result<ShardId, Status> {
+pub(super) fn shard_named(view: &MetaView, text: &str) -> Result<ShardId, Status> {
     let named = view.places().map(|place| place.shard).find(|shard| name_of(view, *shard) == text);
     let by_id = || text.parse().ok().filter(|shard| view.place(*shard).is_some());
     named.or_else(by_id).ok_or_else(|| status::from_refusal(Refusal::ShardUnknown))

@@ -6,11 +6,11 @@ use hansard_domain::{
     NodeId, ShardId,
     level::NODE_SLOT_REUSE,
     meta::{MetaView, Node as NodeRow, ShardPlace},
-    placement::{decommission_wait, forming_wait},
+    placement::{decommission_wait, forming_wait, survival},
 };
 use hansard_proto::{
     cluster::v1 as wire,
-    convert::{bytes, office},
+    convert::{bytes, layout, office},
     rpc::Status,
     v1,
 };
@@ -75,6 +75,7 @@ fn build_status(node: &Arc<Node>, view: &MetaView) -> wire::Status {
             .map(|place| shard(node, name_of(view, place.shard), place, leadership_of(place)))
             .collect(),
         forming: view.forming.values().map(|place| forming_shard(node, view, place)).collect(),
+        survival: Some(layout::survival(&survival::assess(view, |id| node.member.reachable(id)))),
         shard_advice: ShardShortage::of(node, view).advice(),
         has_added_shards: view.has_added_shards(),
         older_peers: older_peers(node),

@@ -1,4 +1,4 @@
-//! Read handlers of `OperatorService`.
+//! Read handlers for operators.
 
 use hansard_domain::{limits::MAX_PAGE, read};
 use hansard_proto::{audit_fields, convert, fields, rpc::Status, v1};
@@ -7,7 +7,10 @@ use super::{Read, ReadContext, next_token};
 use crate::{
     error::invalid,
     rpc::{
-        edge::compliance::{abuse, audit},
+        edge::{
+            cluster::preview,
+            compliance::{abuse, audit},
+        },
         params::limit,
     },
 };
@@ -46,5 +49,12 @@ impl Read for v1::ListBusiestRequest {
             bytes: written.bytes,
         });
         Ok(v1::ListBusiestResponse { people: people.collect(), since: self.since, estimated: found.is_estimate })
+    }
+}
+
+impl Read for v1::PreviewLayoutRequest {
+    async fn read(self, cx: &ReadContext<'_>) -> Result<v1::PreviewLayoutResponse, Status> {
+        cx.caller.require_operator(cx.node).await?;
+        preview::preview(cx.node, self.change).await
     }
 }

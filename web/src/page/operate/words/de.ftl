@@ -112,6 +112,12 @@ act-rescue = { $who } möchte ein Failover des Standorts { $site } auf seine ext
     [yes] Das Failover beginnt sofort. Genehmigen Sie es nur, wenn die Server des Standorts sicher zerstört oder abgeschaltet sind.
    *[no] Das Failover beginnt, nachdem die Lease des Standorts abgelaufen ist.
   }
+act-remove-office = { $who } möchte den geschlossenen Standort { $site } entfernen.
+act-shard-home = { $who } möchte { $site } zum Heimatstandort von Shard { $shard } machen.
+act-shard-spread = { $who } möchte den Heimatstandort von Shard { $shard } aufheben.
+act-shard-add-site = { $who } möchte erlauben, den standortgebundenen Shard { $shard } auch in { $site } zu speichern.
+act-shard-remove-site = { $who } möchte den standortgebundenen Shard { $shard } nicht mehr in { $site } speichern.
+act-shard-unconfine = { $who } möchte erlauben, den standortgebundenen Shard { $shard } an allen Standorten zu speichern. Das lässt sich nicht rückgängig machen.
 act-set-office = { $who } möchte den Standort { $site } konfigurieren. Eigene Shards: { $shards }, mit je { $voters } stimmberechtigten Replikaten vor Ort. Isoliert arbeitet der Standort { $alone } Std. weiter und erlaubt { $signIn } Std. lang Anmeldungen. { $beyond ->
     [yes] Nachrichten werden bestätigt, sobald sie ein externes Replikat erreicht haben.
    *[no] Nachrichten werden bestätigt, ohne auf ein externes Replikat zu warten.

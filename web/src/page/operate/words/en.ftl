@@ -112,6 +112,12 @@ act-rescue = { $who } wants to force a failover of the { $site } office to its o
     [yes] The failover starts immediately. Approve only if you know that the office's machines are destroyed or powered off.
    *[no] The failover starts after the office's lease has expired.
   }
+act-remove-office = { $who } wants to remove the closed { $site } office.
+act-shard-home = { $who } wants to make { $site } the home office of shard { $shard }.
+act-shard-spread = { $who } wants to remove the home office of shard { $shard }.
+act-shard-add-site = { $who } wants to allow the confined shard { $shard } to be stored in { $site } too.
+act-shard-remove-site = { $who } wants to stop storing the confined shard { $shard } in { $site }.
+act-shard-unconfine = { $who } wants to allow the confined shard { $shard } to be stored at all sites. This cannot be undone.
 act-set-office = { $who } wants to configure the { $site } office. Home shards: { $shards }, each with { $voters } voters in the office. When isolated, the office keeps working for { $alone } h and allows sign-in for { $signIn } h. { $beyond ->
     [yes] Messages are acknowledged once they reach an off-site replica.
    *[no] Messages are acknowledged without waiting for an off-site replica.
