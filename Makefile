@@ -62,7 +62,7 @@ fuzz: deps ## Fuzz the parsers | SECONDS=60, SEED=number, TARGET=name; INPUT=hex
 		$(if $(SECONDS),--seconds $(SECONDS)) $(if $(SEED),--seed $(SEED)) \
 		$(if $(TARGET),--target $(TARGET)) $(if $(FIRST),--first $(FIRST)) $(if $(INPUT),--input $(INPUT))
 
-sim: deps ## Simulate the whole stack under faults | SEEDS=50 seeds, starting at FIRST=0; FIRST=1000000000 simulates offices, FIRST=2000000000 adds shards, FIRST=4000000000 adds webhooks, and FIRST=5000000000 also drafts, link previews and statuses | SEED=7 replays one seed and prints its trace; TRACE=file saves the full trace | SEED=3000000000 grows to NODES=54 nodes | LIMITS=1 adds stale disks and large clock jumps, whose detection has known limits
+sim: deps ## Simulate the whole stack under faults | SEEDS=50 seeds, starting at FIRST=0; FIRST=1000000000 simulates offices, FIRST=2000000000 adds shards, FIRST=4000000000 adds webhooks, and FIRST=5000000000 also drafts, link previews and statuses | FIRST=6000000000 draws the layout and the operator commands | SEED=7 replays one seed and prints its trace; TRACE=file saves the full trace | SEED=3000000000 grows to NODES=54 nodes | LIMITS=1 adds stale disks and large clock jumps, whose detection has known limits
 	@$(ENV) && scripts/cargo.sh build --bin hansard-sim && $(if $(LIMITS),HANSARD_SIM_LIMITS=1) $(if $(NODES),HANSARD_SIM_NODES=$(NODES)) exec "$(PROGRAMS)/hansard-sim" \
 		$(if $(SEED),--seed $(SEED) $(if $(TRACE),--trace $(TRACE)),--seeds $(or $(SEEDS),50) --first $(or $(FIRST),0))
 

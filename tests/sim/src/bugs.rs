@@ -13,7 +13,7 @@ use std::{
 use anyhow::{Context, Result, anyhow};
 use hansard_domain::bug::{self, Bug};
 
-use crate::{child_output::violations, growth, offices};
+use crate::{child_output::violations, growth, offices, world};
 
 /// The maximum number of seeds per bug. The rarest bug shows in about one seed in twenty.
 pub(crate) const SEEDS: u64 = 100;
@@ -75,6 +75,9 @@ const GROWTH_BUGS: [Bug; 11] = [
     Bug::DifferenceSkippedOnRelink,
     Bug::SnapshotInstallSendsNoDifference,
 ];
+
+/// The bugs that need a layout that only the world simulation draws.
+const WORLD_BUGS: [Bug; 1] = [Bug::FinalAckFollowsHome];
 
 fn named(name: &str) -> Result<Bug> {
     let known = || Bug::ALL.iter().map(|bug| bug.name()).collect::<Vec<_>>().join(", ");
@@ -146,6 +149,7 @@ fn elsewhere(bug: Bug) -> Option<&'static str> {
 fn hunt(bug: Bug, first: u64, seeds: u64) -> Result<Option<Caught>> {
     let limits = WITHIN_LIMITS.contains(&bug);
     let range = match bug {
+        _ if WORLD_BUGS.contains(&bug) => world::FIRST_SEED,
         _ if GROWTH_BUGS.contains(&bug) => growth::FIRST_SEED,
         _ if OFFICE_BUGS.contains(&bug) => offices::FIRST_SEED,
         _ => 0,

@@ -12,7 +12,8 @@ pub(crate) fn violations(output: &Output) -> Vec<String> {
     violations
 }
 
-fn lines(bytes: &[u8], prefix: &str) -> Vec<String> {
+/// Returns the rest of each line that starts with `prefix`.
+pub(crate) fn lines(bytes: &[u8], prefix: &str) -> Vec<String> {
     let text = String::from_utf8_lossy(bytes);
     text.lines().filter_map(|line| line.strip_prefix(prefix)).map(str::to_owned).collect()
 }

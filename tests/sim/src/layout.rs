@@ -1,7 +1,10 @@
 //! The simulated hosts: their numbers, names, sites and configuration.
 
 use std::{
-    sync::atomic::{AtomicU16, Ordering},
+    sync::{
+        OnceLock,
+        atomic::{AtomicU16, Ordering},
+    },
     time::Duration,
 };
 
@@ -30,6 +33,8 @@ const CHUNK_BYTES: usize = 2 << 10;
 const KEEP_MOVED: Duration = Duration::from_secs(9);
 /// The port for cluster traffic. It can be global, because each simulation has its own process.
 static PORT: AtomicU16 = AtomicU16::new(7400);
+/// The site of each node and router, if the seed draws them.
+pub(crate) static DRAWN_SITES: OnceLock<Vec<&str>> = OnceLock::new();
 pub(crate) const ROUTER_HTTP_PORT: u16 = 7001;
 pub(crate) const ROUTER_METRICS_PORT: u16 = 7002;
 pub(crate) const OPERATOR: &str = "operator";
@@ -76,8 +81,12 @@ pub(crate) fn router_url(index: usize) -> String {
     format!("http://{}:7000", router_name(index))
 }
 
-/// Returns the site of a node or router. The sites take turns, in reverse order once each has two nodes.
+/// Returns the site of a node or router. Unless they are drawn, the sites take turns, in reverse order once each has
+/// two nodes.
 pub(crate) fn site(index: usize) -> &'static str {
+    if let Some(sites) = DRAWN_SITES.get() {
+        return sites[index];
+    }
     let turn = index % SITES.len();
     SITES[if index < 2 * SITES.len() { turn } else { SITES.len() - 1 - turn }]
 }

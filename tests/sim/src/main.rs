@@ -4,7 +4,7 @@
 //! `hansard-sim --seeds 50` runs many seeds, each in its own process. `hansard-sim --seed 7` replays one seed and
 //! prints its trace. Seeds from 1,000,000,000 on run the [`offices`] simulation, and those from 2,000,000,000 on the
 //! [`growth`] simulation. Seeds from 4,000,000,000 on run all three in turn, with [`hooks`], and those from
-//! 5,000,000,000 on also with [`content`].
+//! 5,000,000,000 on also with [`content`]. Seeds from 6,000,000,000 on draw their own [`world`].
 
 mod bootstraps;
 #[cfg(feature = "seeded-bugs")]
@@ -41,6 +41,7 @@ mod trace;
 mod votes;
 mod watchdog;
 mod workload;
+mod world;
 
 use std::{fs::File, process::ExitCode, thread};
 
@@ -127,6 +128,7 @@ fn replay(seed: u64, args: Args) -> Result<bool> {
     let simulation = thread::Builder::new().stack_size(STACK).spawn(move || {
         trace::begin(!args.quiet, args.packets || file.is_some(), file);
         match hooks::scenario_seed(seed) {
+            _ if seed >= world::FIRST_SEED => world::run(seed),
             growth::FIRST_SEED.. => growth::run(seed),
             offices::FIRST_SEED.. => offices::run(seed),
             _ => run::run(seed, args.lying),

@@ -11,7 +11,12 @@ use std::{
 
 use anyhow::{Context, Result};
 
-use crate::{child_output::violations, faults::LIMITS, limits};
+use crate::{
+    child_output::{lines, violations},
+    faults::LIMITS,
+    limits,
+    world::coverage,
+};
 
 /// Returns the number of seeds that run twice: 5%, and at least three if there are that many.
 fn twice(seeds: u64) -> u64 {
@@ -26,6 +31,8 @@ struct Totals {
     violations: u64,
     /// Seeds whose violations are all expected; see [`limits`].
     at_limit: u64,
+    /// The pairs of feature and fault that each seed exercised.
+    pairs: Vec<String>,
 }
 
 /// Runs `seeds` seeds from `first` on, `jobs` at a time. Returns whether they passed.
@@ -45,7 +52,8 @@ pub(crate) fn run(first: u64, seeds: u64, jobs: usize) -> Result<bool> {
         workers.into_iter().try_for_each(|worker| worker.join().expect("workers don't panic"))
     })?;
     let totals = totals.into_inner().unwrap_or_else(PoisonError::into_inner);
-    let Totals { passed, rerun_equal, violations, at_limit } = totals;
+    let Totals { passed, rerun_equal, violations, at_limit, pairs } = totals;
+    print!("{}", coverage::table(&pairs));
     let allowed = seeds.div_ceil(limits::ONE_IN);
     if at_limit > 0 {
         let label = if at_limit > allowed { "FAILED" } else { "expected" };
@@ -61,6 +69,7 @@ fn run_seed(seed: u64, twice: bool, totals: &Mutex<Totals>) -> Result<()> {
     let again = if twice { Some(last_line(&child(seed, twice)?)) } else { None };
     let mut totals = totals.lock().unwrap_or_else(PoisonError::into_inner);
     println!("{verdict}");
+    totals.pairs.extend(lines(&output.stdout, coverage::PREFIX));
     let violations = violations(&output);
     if output.status.success() {
         totals.passed += 1;

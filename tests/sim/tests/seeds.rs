@@ -92,6 +92,12 @@ fn more_content_seeds_pass_and_replay_to_the_same_trace() {
     pass(5_000_000_003, 3);
 }
 
+// Promise acks-survive-office-loss: In layouts that the seed draws, any node or site is destroyed.
+#[test]
+fn more_world_seeds_pass_and_three_replay_to_the_same_trace() {
+    pass(6_000_000_000, 6);
+}
+
 #[test]
 fn different_seeds_produce_different_traces() {
     let hash = |seed: &str| {

@@ -32,7 +32,7 @@ const ROOMS: usize = 2;
 const PAUSE: Duration = Duration::from_millis(500);
 
 pub(crate) fn is_enabled(seed: u64) -> bool {
-    seed >= FIRST_SEED
+    (FIRST_SEED..crate::world::FIRST_SEED).contains(&seed)
 }
 
 /// A room and its users' clients.

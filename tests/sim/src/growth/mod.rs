@@ -8,7 +8,7 @@ mod operators;
 mod play;
 mod read_marks;
 mod revocations;
-mod sessions;
+pub(crate) mod sessions;
 mod story;
 mod watch;
 

@@ -58,7 +58,7 @@ pub(super) async fn grow(shared: Shared) -> turmoil::Result {
         // After an upgrade, this operator has signed in before the feature level rose.
         operator.set_office(OUTSIDE).await?;
         operator.set_office(OFFICE).await?;
-        let has_home = story.scenario == Scenario::Failover || operator.roamer.rng.random();
+        let has_home = operator.roamer.rng.random();
         operator.grow_by(1, (if has_home { OFFICE } else { "" }, &CONFINED)).await?;
         operator.grow_by(1, (OFFICE, &[])).await?;
     }

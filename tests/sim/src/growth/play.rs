@@ -110,13 +110,13 @@ fn office_routers(shared: &Shared) -> impl Iterator<Item = String> + use<> {
     (0..shared.story.size.routers).filter(|router| site(*router) == OFFICE).map(router_name)
 }
 
-/// Destroys the office once it has its two shards and a confined room, and waits for the forced failover.
+/// Destroys the office once it has a home shard and a confined room, and waits for the forced failover.
 fn destroy_office(run: &mut Run<'_>, shared: &Shared) -> Result<()> {
     run.supervisor.reuses_retired = false;
     run.until("the office has its shards and a confined room", LIVENESS, |_| {
         Ok(shared.with(|notes| {
             let mut rooms = notes.creations.values().flat_map(|creation| &creation.rooms);
-            notes.view.shards_at(OFFICE).count() == 2 && rooms.any(|room| notes.is_confined(room))
+            notes.view.shards_at(OFFICE).any(|place| !place.is_confined()) && rooms.any(|room| notes.is_confined(room))
         }))
     })?;
     wait(run, Duration::from_millis(shared.rng("destruction", 0).random_range(0..3_000)))?;

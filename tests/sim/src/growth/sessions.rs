@@ -18,7 +18,7 @@ const CONNECT_DEADLINE: Duration = Duration::from_secs(2);
 const RETRY: Duration = Duration::from_millis(100);
 
 /// Tries to open a session that uses only this router, also when it reconnects.
-pub(super) async fn try_connect(token: &str, router: usize) -> Result<Client, ClientError> {
+pub(crate) async fn try_connect(token: &str, router: usize) -> Result<Client, ClientError> {
     let (Connector(dial), host) = (connector(), format!("{}:", router_name(router)));
     let connector = Connector(Arc::new(move |address: String| match address.starts_with(&host) {
         true => dial(address),

@@ -35,7 +35,7 @@ pub(super) const OUTAGE: Duration = Duration::from_secs(20);
 pub(super) enum Scenario {
     /// The faults of the main simulation.
     RandomFaults,
-    /// An office with confined home shards is destroyed and failed over.
+    /// An office with home shards and confined shards is destroyed and failed over.
     Failover,
     /// A site is lost while nodes join the other sites, and then returns with new nodes of its own.
     SiteOutage,
