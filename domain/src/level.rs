@@ -49,7 +49,8 @@ pub const LEVELS: &[Level] = &[
     },
     Level {
         release: Release { major: 0, minor: 5 },
-        summary: "layout changes that can be cancelled or undone; homes and sites of named shards",
+        summary: "layout changes that can be cancelled or undone; homes and sites of named shards; shards that are \
+             declared lost; backups of reachable shards; restores that keep offices and homes",
     },
     // The next level goes here. Its features either say `since 6` in their table, or check the current level.
 ];

@@ -145,10 +145,14 @@ async fn layout_change(client: &Client, command: &ClusterCommand) -> anyhow::Res
         ClusterCommand::Rebalance { shard } => {
             Change::RebalanceShard(v1::RebalanceShardRequest { request_id, shard: shard.clone().unwrap_or_default() })
         }
-        ClusterCommand::Shards(command) => return Ok(shards::layout_change(command)),
+        ClusterCommand::Shards(command) => shards::layout_change(command),
         ClusterCommand::Office(command) => offices::layout_change(client, command).await?,
         ClusterCommand::Rescue(args) => {
             Change::RescueOffice(v1::RescueOfficeRequest { request_id, rescue: Some(args.failover()) })
+        }
+        ClusterCommand::DeclareLost(args) => {
+            let lost_shard = Some(v1::LostShard { shard: args.shard.to_string(), unconfine: args.unconfine });
+            Change::DeclareShardLost(v1::DeclareShardLostRequest { request_id, lost_shard })
         }
         _ => return Ok(None),
     }))

@@ -106,9 +106,9 @@ pub(super) fn describe_request(ShardChange { shard, change }: &ShardChange) -> S
     }
 }
 
-pub(super) fn layout_change(command: &ShardsCommand) -> Option<Change> {
+pub(super) fn layout_change(command: &ShardsCommand) -> Change {
     let request_id = String::new();
-    Some(match command {
+    match command {
         ShardsCommand::Add(args) => {
             let (office, confined) = (args.office.clone().unwrap_or_default(), args.confined.clone());
             Change::AddShards(v1::AddShardsRequest { request_id, count: args.count, office, confined })
@@ -120,7 +120,7 @@ pub(super) fn layout_change(command: &ShardsCommand) -> Option<Change> {
             shard: shard.clone(),
             weight: Some(*weight),
         }),
-    })
+    }
 }
 
 /// Adds shards, and returns the result as text and as JSON.

@@ -134,6 +134,8 @@ bugs! {
     StrictIgnored = "strict-ignored";
     /// Only a shard with a home office waits for a second site.
     FinalAckFollowsHome = "final-ack-follows-home";
+    /// One shard without an off-site replica blocks the failover of its whole office.
+    FailoverNeedsEveryShard = "failover-needs-every-shard";
     /// A node sends a router that links again only the revocations that follow, and skips those it has missed.
     DifferenceSkippedOnRelink = "difference-skipped-on-relink";
     /// A node does not send routers the revocations that it received in a snapshot.

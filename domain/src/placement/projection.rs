@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use super::durability::meta_seats;
 use super::{Step, active, has_voters, next_placement, next_step};
 use crate::base::ids::NodeId;
+use crate::meta::cluster::lost_shards::is_declaration;
 use crate::meta::{MetaView, NodeState};
 
 /// The most steps that are predicted per shard and node. Moving all voters and observers of a shard takes fewer.
@@ -15,13 +16,7 @@ const MAX_STEPS_EACH: usize = 64;
 pub fn settled(mut view: MetaView) -> MetaView {
     let fenced: Vec<NodeId> = view.nodes.keys().copied().filter(|id| view.is_fenced(*id)).collect();
     let up = |id: NodeId| !fenced.contains(&id);
-    for shard in view.failovers.values_mut().flat_map(|failover| std::mem::take(&mut failover.shards)) {
-        let Some(place) = view.shards.iter_mut().find(|place| place.shard == shard) else { continue };
-        let successor = place.replicas().find(|id| up(*id));
-        if let Some(successor) = successor {
-            *place = place.restarted_on(successor);
-        }
-    }
+    finish_failovers(&mut view);
     seat_meta(&mut view);
     open_forming(&mut view, up);
     for _ in 0..MAX_STEPS_EACH * (view.shards.len() + view.nodes.len()) {
@@ -35,6 +30,21 @@ pub fn settled(mut view: MetaView) -> MetaView {
         }
     }
     view
+}
+
+/// Restarts each failed-over shard on a surviving replica. A shard that was declared lost needs none.
+fn finish_failovers(view: &mut MetaView) {
+    for ordinal in 0..view.shards.len() {
+        let place = &view.shards[ordinal];
+        let Some((name, _)) = view.failovers.iter().find(|(_, failover)| failover.shards.contains(&place.shard)) else {
+            continue;
+        };
+        let empty = active(view).find(|id| view.allows_node(place, *id) && is_declaration(view, name));
+        let Some(successor) = place.replicas().find(|id| !view.is_fenced(*id)).or(empty) else { continue };
+        let restarted = place.restarted_on(successor);
+        view.failovers.values_mut().for_each(|failover| failover.shards.retain(|shard| *shard != restarted.shard));
+        view.shards[ordinal] = restarted;
+    }
 }
 
 /// Spreads the voters of `meta` evenly over the sites, and keeps the present voters where there is a choice.

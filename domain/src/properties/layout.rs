@@ -1,6 +1,6 @@
 //! Tests of what layouts survive, of changing and undoing them, and the golden file of those formats: see `golden`.
 
-use super::fixture::{Fixture, site};
+use super::fixture::{Fixture, node_at, site};
 use super::golden::{LAYOUT_REFUSALS, golden, refusal_lines, rows_of};
 use super::shards::{add, at_level_4};
 use crate::base::ids::PersonId;
@@ -93,6 +93,19 @@ fn decommission_can_be_cancelled_from_level_5_unless_the_node_is_fenced() {
         assert_eq!(company.approve(ApprovalAction::Failover { site: site("paris"), destroyed: true }), Ok(()));
         assert_eq!(company.run(ANN, MetaAction::ActivateNode(3)), Err(Refusal::NodeState));
     }
+}
+
+#[test]
+fn standby_node_with_a_replica_is_emptied_before_it_leaves() {
+    let mut company = at_level_5();
+    let shard = company.view().shards[0].shard;
+    assert_eq!(company.run(PersonId::SYSTEM, MetaAction::RegisterNode(node_at(7, "bonn"))), Ok(()));
+    assert_eq!(
+        company.run(PersonId::SYSTEM, MetaAction::SetPlacement { shard, voters: vec![7, 3, 4], epoch: 2 }),
+        Ok(())
+    );
+    assert_eq!(company.run(ANN, MetaAction::DecommissionNode(7)), Ok(()));
+    assert!(!company.predict(vec![]).shards[0].has_replica(7));
 }
 
 #[test]

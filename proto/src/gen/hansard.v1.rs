@@ -26706,7 +26706,7 @@ pub struct PreviewLayoutRequest {
     /// in progress are predicted.
     #[prost(
         oneof = "preview_layout_request::Change",
-        tags = "1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12"
+        tags = "1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13"
     )]
     pub change: ::core::option::Option<preview_layout_request::Change>,
 }
@@ -26752,6 +26752,9 @@ pub mod preview_layout_request {
         /// See RescueOffice.
         #[prost(message, tag = "12")]
         RescueOffice(super::RescueOfficeRequest),
+        /// See DeclareShardLost.
+        #[prost(message, tag = "13")]
+        DeclareShardLost(super::DeclareShardLostRequest),
     }
 }
 impl ::prost::Name for PreviewLayoutRequest {

@@ -77,7 +77,7 @@ const GROWTH_BUGS: [Bug; 11] = [
 ];
 
 /// The bugs that need a layout that only the world simulation draws.
-const WORLD_BUGS: [Bug; 1] = [Bug::FinalAckFollowsHome];
+const WORLD_BUGS: [Bug; 2] = [Bug::FinalAckFollowsHome, Bug::FailoverNeedsEveryShard];
 
 fn named(name: &str) -> Result<Bug> {
     let known = || Bug::ALL.iter().map(|bug| bug.name()).collect::<Vec<_>>().join(", ");

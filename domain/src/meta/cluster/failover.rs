@@ -45,8 +45,10 @@ pub(in crate::meta) fn check(cx: &Cx<'_, '_>, site: SiteName, destroyed: bool) -
         return Ok(());
     }
     // A shard without an off-site replica stays in the failover until it is declared lost.
-    let can_proceed =
-        |place: &ShardPlace| cx.level >= LOST_SHARDS || place.replicas().any(|id| is_offsite(view, site, id));
+    let can_proceed = |place: &ShardPlace| {
+        (cx.level >= LOST_SHARDS && !bug::is(Bug::FailoverNeedsEveryShard))
+            || place.replicas().any(|id| is_offsite(view, site, id))
+    };
     if !view.meta.iter().all(|meta| has_offsite_quorum(view, site, meta)) || !view.shards.iter().all(can_proceed) {
         return Err(Refusal::TooLittleOutside);
     }

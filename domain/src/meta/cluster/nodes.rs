@@ -80,7 +80,7 @@ pub(super) fn check(info: &NodeInfo) -> Result<(), Refusal> {
 pub(in crate::meta) fn activate(stage: &mut Stage<'_>, view: &mut MetaView, id: NodeId) -> Result<(), Refusal> {
     let may_return = view.level() >= REVERSIBLE_LAYOUT
         && !view.is_fenced(id)
-        && view.failovers.values().all(|failover| failover.shards.is_empty());
+        && !view.shards.iter().any(|place| view.awaits_failover(place.shard) && view.allows_node(place, id));
     let from: &[_] = if may_return { &[NodeState::Standby, NodeState::Decommissioning] } else { &[NodeState::Standby] };
     transition(stage, view, id, from, NodeState::Active)
 }
@@ -90,9 +90,11 @@ pub(in crate::meta) fn decommission(stage: &mut Stage<'_>, view: &mut MetaView, 
     if others == 0 && view.nodes.contains_key(&id) {
         return Err(Refusal::LastNode);
     }
+    // An operator may have moved a replica to a standby node.
+    let has_replicas = view.level() >= REVERSIBLE_LAYOUT && view.places().any(|place| place.has_replica(id));
     match view.nodes.get(&id).filter(|_| view.level() >= NODE_SLOT_REUSE).cloned() {
-        Some(node) if node.state == NodeState::Standby => {
-            // A standby node has no replicas to move and has signed nothing, so it is decommissioned immediately.
+        Some(node) if node.state == NodeState::Standby && !has_replicas => {
+            // This node has no replicas to move and has signed nothing, so it is decommissioned immediately.
             put(stage, view, Node { state: NodeState::Decommissioned, key: None, ..node });
             Ok(())
         }

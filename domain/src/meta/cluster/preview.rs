@@ -1,6 +1,6 @@
 //! Applies an operator's layout change to a copy of the view, with the same code and checks as the real command.
 
-use super::{failover, nodes, offices, placement, shard_sites, shards};
+use super::{failover, lost_shards, nodes, offices, pending_homes, placement, shard_sites, shards};
 use crate::audit_log::head::Head;
 use crate::base::ids::{PersonId, RequestId, ShardId};
 use crate::base::refusal::Refusal;
@@ -38,6 +38,7 @@ fn apply_all(rows: DynRows<'_>, view: &mut MetaView, actions: Vec<MetaAction>) -
             return Ok(Err(refusal));
         }
     }
+    pending_homes::settle(&mut stage, view);
     Ok(Ok(()))
 }
 
@@ -54,6 +55,9 @@ fn apply(stage: &mut Stage<'_>, view: &mut MetaView, command: &MetaCommand) -> C
             ApprovalAction::SetOffice(plan) => offices::set(stage, view, &plan, 0),
             ApprovalAction::RemoveOffice(site) => offices::remove(stage, view, site.as_str()),
             ApprovalAction::SetShard { ordinal, change } => shard_sites::set(stage, view, ordinal, change),
+            ApprovalAction::DeclareLost { ordinal, unconfine } => {
+                lost_shards::declare(&mut Cx::new(stage, view, command, 0), ordinal, unconfine, command.actor)
+            }
             ApprovalAction::Failover { site, destroyed } => {
                 failover::fence(&mut Cx::new(stage, view, command, 0), site, destroyed, command.actor)?
             }

@@ -1,6 +1,6 @@
 //! Changes the home office or the sites of an open shard. The controller then moves its replicas.
 
-use super::{offices, placement, shards};
+use super::{offices, pending_homes, placement, shards};
 use crate::base::ids::NodeId;
 use crate::base::refusal::Refusal;
 use crate::level::REVERSIBLE_LAYOUT;
@@ -20,6 +20,9 @@ pub(in crate::meta) fn set(
     change: ShardChange,
 ) -> Result<(), Refusal> {
     let place = changed(view, ordinal, change)?;
+    if change == ShardChange::Spread {
+        pending_homes::forget(stage, view, place.shard);
+    }
     placement::replace(stage, view, place);
     Ok(())
 }
@@ -34,7 +37,8 @@ pub(in crate::meta) fn changed(view: &MetaView, ordinal: u16, change: ShardChang
     match change {
         // The operators' placement orders could keep the voters from moving.
         ShardChange::Home(site) => {
-            (place.home, place.orders) = (Some(home(view, before, site.as_str())?), Orders::default())
+            (place.home, place.orders) =
+                (Some(home(&pending_homes::as_if_settled(view), before, site.as_str())?), Orders::default())
         }
         ShardChange::Spread => (place.home, place.orders) = (None, Orders::default()),
         _ if !before.is_confined() => return Err(Refusal::NotConfined),

@@ -27,6 +27,7 @@ pub(super) enum Command {
     SetOffice(Office, bool),
     RemoveOffice(String),
     RescueOffice(String),
+    DeclareShardLost(usize),
 }
 
 impl Command {
@@ -47,7 +48,11 @@ impl Command {
             }
             4..6 => Self::DecommissionNode(node),
             6 => Self::TransferLeader(shard, voter),
-            7..11 => Self::MoveReplica(shard, voter, node),
+            7..11 => Self::MoveReplica(
+                shard,
+                voter,
+                view.live_nodes().map(|node| node.info.id).filter(|id| !place.voters.contains(id)).choose(rng)?,
+            ),
             11 => Self::RebalanceShard(shard),
             12..17 => {
                 let count = rng.random_range(0..=3);
@@ -98,6 +103,7 @@ impl Command {
             }
             Self::SetOffice(office, strict) => Ok(client.set_office_with(office, Some(strict)).await?.act),
             Self::RemoveOffice(site) => client.remove_office(&site).await.map(Some),
+            Self::DeclareShardLost(ordinal) => client.declare_shard_lost(&ordinal.to_string(), true).await.map(Some),
             Self::RescueOffice(site) => client.ask_to_rescue(&site, true).await.map(Some),
         }
     }
@@ -116,6 +122,7 @@ mod tests {
     /// The methods that are not drawn at random, each with the reason.
     const NOT_DRAWN: &[(&str, &str)] = &[
         ("RescueOffice", "it follows each destruction of a site: see `repairs`"),
+        ("DeclareShardLost", "it follows each loss that a failover cannot repair: see `repairs`"),
         ("UpgradeCluster", "worlds start at the newest feature level; the main simulation upgrades"),
         ("RevokeToken", "it changes no layout; the office and growth simulations revoke"),
         ("GetClusterStatus", "it only reads"),

@@ -49,7 +49,7 @@ pub(super) struct Play<'a> {
     pub(super) dead: BTreeSet<NodeId>,
     /// Each shard's room.
     pub(super) rooms: BTreeMap<ShardId, String>,
-    /// Whether the run ended in a state that only `hansard recover` or a restore can repair.
+    /// Whether `meta` has lost its quorum, which only `hansard recover` or a restore can repair.
     pub(super) needs_rebuild: bool,
     pub(super) broken_links: Vec<(String, String)>,
     pub(super) faults: BTreeMap<&'static str, usize>,
@@ -137,8 +137,7 @@ impl<'a> Play<'a> {
         let machine = self.run.supervisor.up().into_iter().choose(&mut self.rng).context("no node runs")?;
         self.destroy(machine, whole_site)?;
         let has_meta = view.meta.iter().all(|meta| repairs::has_quorum(meta, &self.dead));
-        self.needs_rebuild =
-            !has_meta || !view.shards.iter().all(|place| repairs::is_repairable(&view, place, &self.dead));
+        self.needs_rebuild = !has_meta;
         let mut surviving = Vec::new();
         for (place, claim) in view.places().zip(&claims) {
             let room = self.rooms.get(&place.shard).cloned();
@@ -162,6 +161,7 @@ impl<'a> Play<'a> {
             let view = self.view()?;
             let next = repairs::next(&view, &self.dead);
             if next.is_none() && view.live_nodes().all(|node| !self.dead.contains(&node.info.id)) {
+                self.create_rooms()?;
                 return self.expect_acks("no_dead_end", &Vec::from_iter(self.rooms.values().cloned()));
             }
             if self.run.sim.elapsed() > until {

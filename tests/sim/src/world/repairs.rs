@@ -11,11 +11,6 @@ use hansard_domain::{
 
 use super::commands::Command;
 
-/// Whether a running cluster can bring the shard back. Otherwise the manual's way is `hansard recover`.
-pub(super) fn is_repairable(view: &MetaView, place: &ShardPlace, dead: &BTreeSet<NodeId>) -> bool {
-    has_quorum(place, dead) || lost_site(view, dead).is_some()
-}
-
 pub(super) fn has_quorum(place: &ShardPlace, dead: &BTreeSet<NodeId>) -> bool {
     place.voters.iter().filter(|id| !dead.contains(id)).count() > place.voters.len() / 2
 }
@@ -35,6 +30,13 @@ pub(super) fn next(view: &MetaView, dead: &BTreeSet<NodeId>) -> Option<Command> 
     let mut staying = view.live_nodes().filter(|node| node.state != NodeState::Decommissioning);
     if let Some(node) = staying.find(|node| dead.contains(&node.info.id)) {
         return Some(Command::DecommissionNode(node.info.id));
+    }
+    let is_lost = |place: &ShardPlace| match view.awaits_failover(place.shard) {
+        true => place.replicas().all(|id| dead.contains(&id)),
+        false => !has_quorum(place, dead),
+    };
+    if let Some(ordinal) = view.shards.iter().position(is_lost) {
+        return Some(Command::DeclareShardLost(ordinal));
     }
     if view.forming.values().any(|place| forming_wait(view, place, |_| true).is_some()) {
         return Some(Command::CancelShards);

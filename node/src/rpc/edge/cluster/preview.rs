@@ -20,6 +20,7 @@ use hansard_storage::ShardRows;
 use super::certificates::missing_offices_at;
 use super::operate::{check_move, check_transfer, shard_named};
 use crate::{
+    error::invalid,
     rpc::{replicas::replica, reply},
     state::Node,
 };
@@ -80,6 +81,11 @@ fn actions(view: &MetaView, change: Change) -> Result<Vec<MetaAction>, Status> {
             approval(ApprovalAction::SetOffice(office::plan_of(&request.office.unwrap_or_default(), request.strict)?))
         }
         Change::RemoveOffice(request) => approval(ApprovalAction::RemoveOffice(shards::site("site", &request.site)?)),
+        Change::DeclareShardLost(request) => {
+            let v1::LostShard { shard, unconfine } = request.lost_shard.unwrap_or_default();
+            let ordinal = shard.parse().map_err(|_| invalid("specify a room shard by its number"))?;
+            approval(ApprovalAction::DeclareLost { ordinal, unconfine })
+        }
         Change::RescueOffice(request) => {
             let failover = request.rescue.unwrap_or_default();
             let site = shards::site("rescue.office", &failover.office)?;
@@ -117,7 +123,7 @@ fn site_changes(node: &Node, before: &MetaView, after: &MetaView) -> BTreeSet<St
     };
     let mut warnings = BTreeSet::new();
     for (ordinal, (old, new)) in before.shards.iter().zip(&after.shards).enumerate() {
-        if old.confined.first() != new.confined.first() {
+        if old.confined.first() != new.confined.first() && !after.awaits_failover(new.shard) {
             let (from, to) = (store(old), store(new));
             warnings.insert(format!("shard {ordinal} will use {to}: copy its files there from {from}"));
         }
