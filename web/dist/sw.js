@@ -1,5 +1,5 @@
-const CACHE = 'hansard-' + "0dd1e23d78ad";
-const FILES = ["/","/icon.svg","/assets/common-CACaWSde.js","/assets/common-CzljFxGc.js","/assets/files-DlJSdYjI.js","/assets/index-CMemBAQV.js","/assets/opening-Cg9Dy3Em.css","/assets/worker-Dyd_4a4t.js"];
+const CACHE = 'hansard-' + "315809a5537e";
+const FILES = ["/","/icon.svg","/assets/common-Bkp0Padv.js","/assets/common-s7EAg4T9.js","/assets/files-ClDiRWJk.js","/assets/index-rUI49ij0.js","/assets/opening-Cg9Dy3Em.css","/assets/worker-Dyd_4a4t.js"];
 const WORDS = {"de":["/assets/words-de-C200dnKk.js"],"en":["/assets/words-en-DYSA97cC.js"]};
 const PRECACHED = [...FILES, ...(WORDS[location.search.slice(1)] ?? Object.values(WORDS).flat())];
 const TIMEOUT_MS = 4000;

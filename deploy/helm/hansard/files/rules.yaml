@@ -176,6 +176,14 @@ spec:
             runbook_url: https://docs.example.com/hansard/runbook/HansardDiskFillsUp.md
             summary: The disk of {{ $labels.name }} in {{ $labels.site }} will be full on {{ $value | humanizeTimestamp }}.
             description: Enlarge the volume. The node stops accepting messages below 512 MiB of free space.
+        - alert: HansardDiskStalled
+          expr: (hansard_node_disk_slow == 1) * on (cluster, instance) group_left (name, site) hansard_build_info
+          for: 1m
+          labels: {severity: page}
+          annotations:
+            runbook_url: https://docs.example.com/hansard/runbook/HansardDiskStalled.md
+            summary: The disk of {{ $labels.name }} in {{ $labels.site }} hangs or is very slow.
+            description: Its shards cannot tolerate another failure. Stop no other node, and repair or replace the disk.
         - alert: HansardFsyncSlow
           expr: >-
             (histogram_quantile(0.99, sum by (cluster, instance, le) (rate(hansard_node_fsync_seconds_bucket[5m]))) > 0.1)

@@ -1455,7 +1455,8 @@ class Api:
         )
 
     async def join_node(self, *, request_id: str | None = None, node: int | None = None) -> v1.JoinNodeResponse:
-        """For operators: activates a standby node, so that it receives its share of the shards."""
+        """For operators: activates a standby node, so that it receives its share of the shards. From feature level
+        5, this also cancels a decommission that has not finished."""
         return await self._caller.call(
             "hansard.v1.ClusterService/JoinNode",
             v1.JoinNodeRequest,
@@ -1545,6 +1546,77 @@ class Api:
             {"request_id": request_id, "shard": shard, "weight": weight},
         )
 
+    async def cancel_shards(self, *, request_id: str | None = None) -> v1.CancelShardsResponse:
+        """For operators: cancels the addition of all shards that are not open yet. Requires feature level 5."""
+        return await self._caller.call(
+            "hansard.v1.ClusterService/CancelShards",
+            v1.CancelShardsRequest,
+            v1.CancelShardsResponse,
+            {"request_id": request_id},
+        )
+
+    async def set_shard(
+        self, *, request_id: str | None = None, change: v1.ShardChange | None = None
+    ) -> v1.SetShardResponse:
+        """For operators: requests a change to a shard's home office or sites. A second operator must approve.
+        Requires feature level 5."""
+        return await self._caller.call(
+            "hansard.v1.ClusterService/SetShard",
+            v1.SetShardRequest,
+            v1.SetShardResponse,
+            {"request_id": request_id, "change": change},
+        )
+
+    async def remove_office(self, *, request_id: str | None = None, site: str | None = None) -> v1.RemoveOfficeResponse:
+        """For operators: requests the removal of an office whose nodes are all decommissioned. A second operator
+        must approve. Requires feature level 5."""
+        return await self._caller.call(
+            "hansard.v1.ClusterService/RemoveOffice",
+            v1.RemoveOfficeRequest,
+            v1.RemoveOfficeResponse,
+            {"request_id": request_id, "site": site},
+        )
+
+    async def preview_layout(
+        self,
+        *,
+        join_node: v1.JoinNodeRequest | None = None,
+        decommission_node: v1.DecommissionNodeRequest | None = None,
+        transfer_leader: v1.TransferLeaderRequest | None = None,
+        move_replica: v1.MoveReplicaRequest | None = None,
+        rebalance_shard: v1.RebalanceShardRequest | None = None,
+        add_shards: v1.AddShardsRequest | None = None,
+        set_shard_weight: v1.SetShardWeightRequest | None = None,
+        cancel_shards: v1.CancelShardsRequest | None = None,
+        set_shard: v1.SetShardRequest | None = None,
+        set_office: v1.SetOfficeRequest | None = None,
+        remove_office: v1.RemoveOfficeRequest | None = None,
+        rescue_office: v1.RescueOfficeRequest | None = None,
+        declare_shard_lost: v1.DeclareShardLostRequest | None = None,
+    ) -> v1.PreviewLayoutResponse:
+        """For operators: predicts what the cluster would survive after a change, once its replicas have moved.
+        Changes nothing."""
+        return await self._caller.call(
+            "hansard.v1.ClusterService/PreviewLayout",
+            v1.PreviewLayoutRequest,
+            v1.PreviewLayoutResponse,
+            {
+                "join_node": join_node,
+                "decommission_node": decommission_node,
+                "transfer_leader": transfer_leader,
+                "move_replica": move_replica,
+                "rebalance_shard": rebalance_shard,
+                "add_shards": add_shards,
+                "set_shard_weight": set_shard_weight,
+                "cancel_shards": cancel_shards,
+                "set_shard": set_shard,
+                "set_office": set_office,
+                "remove_office": remove_office,
+                "rescue_office": rescue_office,
+                "declare_shard_lost": declare_shard_lost,
+            },
+        )
+
     async def set_office(
         self, *, request_id: str | None = None, office: v1.Office | None = None, strict: bool | None = None
     ) -> v1.SetOfficeResponse:
@@ -1557,14 +1629,16 @@ class Api:
             {"request_id": request_id, "office": office, "strict": strict},
         )
 
-    async def upgrade_cluster(self, *, request_id: str | None = None) -> v1.UpgradeClusterResponse:
+    async def upgrade_cluster(
+        self, *, request_id: str | None = None, force: bool | None = None
+    ) -> v1.UpgradeClusterResponse:
         """For operators: raises the feature level to the highest that all nodes support, skipping the one-day wait.
         Earlier releases can then no longer use the cluster's data."""
         return await self._caller.call(
             "hansard.v1.ClusterService/UpgradeCluster",
             v1.UpgradeClusterRequest,
             v1.UpgradeClusterResponse,
-            {"request_id": request_id},
+            {"request_id": request_id, "force": force},
         )
 
     async def revoke_token(
@@ -1595,6 +1669,19 @@ class Api:
             v1.RescueOfficeRequest,
             v1.RescueOfficeResponse,
             {"request_id": request_id, "rescue": rescue},
+        )
+
+    async def declare_shard_lost(
+        self, *, request_id: str | None = None, lost_shard: v1.LostShard | None = None
+    ) -> v1.DeclareShardLostResponse:
+        """For operators: requests that a shard without a quorum restart from its best surviving replica, or else
+        empty. Its lost nodes must be decommissioned or failed over first. A second operator must approve.
+        Requires feature level 5. WARNING: those nodes can never rejoin, and data stored only on them is lost."""
+        return await self._caller.call(
+            "hansard.v1.ClusterService/DeclareShardLost",
+            v1.DeclareShardLostRequest,
+            v1.DeclareShardLostResponse,
+            {"request_id": request_id, "lost_shard": lost_shard},
         )
 
     async def list_unreached_offices(self) -> v1.ListUnreachedOfficesResponse:

@@ -4,6 +4,7 @@ import datetime
 from google.protobuf import duration_pb2 as _duration_pb2
 from google.protobuf import timestamp_pb2 as _timestamp_pb2
 from hansard.v1 import import_pb2 as _import_pb2
+from hansard.v1 import layout_pb2 as _layout_pb2
 from hansard.v1 import office_pb2 as _office_pb2
 from hansard.v1 import person_pb2 as _person_pb2
 from hansard.v1 import push_pb2 as _push_pb2
@@ -340,8 +341,16 @@ class Deed(_message.Message):
     change_sign_ins: str
     def __init__(self, set_operator: _Optional[_Union[SetOperator, _Mapping]] = ..., put_up_book: _Optional[_Union[PutUpBook, _Mapping]] = ..., set_officer: _Optional[_Union[SetOfficer, _Mapping]] = ..., give_scope: _Optional[str] = ..., lift_hold: _Optional[str] = ..., keep_less: _Optional[_Union[KeepLess, _Mapping]] = ..., believe_time: _Optional[_Union[BelieveTime, _Mapping]] = ..., keep_at_least: _Optional[_Union[KeepAtLeast, _Mapping]] = ..., erase_early: _Optional[str] = ..., reset_password: _Optional[str] = ..., end_tokens: _Optional[str] = ..., lock_out: _Optional[str] = ..., change_sign_ins: _Optional[str] = ...) -> None: ...
 
+class LostShard(_message.Message):
+    __slots__ = ("shard", "unconfine")
+    SHARD_FIELD_NUMBER: _ClassVar[int]
+    UNCONFINE_FIELD_NUMBER: _ClassVar[int]
+    shard: str
+    unconfine: bool
+    def __init__(self, shard: _Optional[str] = ..., unconfine: bool = ...) -> None: ...
+
 class Act(_message.Message):
-    __slots__ = ("id", "what", "asked_by", "asked", "alone_at", "state", "ended_by", "ended", "set_office", "rescue", "strict", "import_manifest")
+    __slots__ = ("id", "what", "asked_by", "asked", "alone_at", "state", "ended_by", "ended", "set_office", "set_shard", "remove_office", "rescue", "lost_shard", "strict", "import_manifest")
     ID_FIELD_NUMBER: _ClassVar[int]
     WHAT_FIELD_NUMBER: _ClassVar[int]
     ASKED_BY_FIELD_NUMBER: _ClassVar[int]
@@ -351,7 +360,10 @@ class Act(_message.Message):
     ENDED_BY_FIELD_NUMBER: _ClassVar[int]
     ENDED_FIELD_NUMBER: _ClassVar[int]
     SET_OFFICE_FIELD_NUMBER: _ClassVar[int]
+    SET_SHARD_FIELD_NUMBER: _ClassVar[int]
+    REMOVE_OFFICE_FIELD_NUMBER: _ClassVar[int]
     RESCUE_FIELD_NUMBER: _ClassVar[int]
+    LOST_SHARD_FIELD_NUMBER: _ClassVar[int]
     STRICT_FIELD_NUMBER: _ClassVar[int]
     IMPORT_MANIFEST_FIELD_NUMBER: _ClassVar[int]
     id: str
@@ -363,10 +375,13 @@ class Act(_message.Message):
     ended_by: str
     ended: _timestamp_pb2.Timestamp
     set_office: _office_pb2.Office
+    set_shard: _layout_pb2.ShardChange
+    remove_office: str
     rescue: _office_pb2.Rescue
+    lost_shard: LostShard
     strict: bool
     import_manifest: _import_pb2.ImportManifest
-    def __init__(self, id: _Optional[str] = ..., what: _Optional[_Union[Deed, _Mapping]] = ..., asked_by: _Optional[str] = ..., asked: _Optional[_Union[datetime.datetime, _timestamp_pb2.Timestamp, _Mapping]] = ..., alone_at: _Optional[_Union[datetime.datetime, _timestamp_pb2.Timestamp, _Mapping]] = ..., state: _Optional[_Union[ActState, str]] = ..., ended_by: _Optional[str] = ..., ended: _Optional[_Union[datetime.datetime, _timestamp_pb2.Timestamp, _Mapping]] = ..., set_office: _Optional[_Union[_office_pb2.Office, _Mapping]] = ..., rescue: _Optional[_Union[_office_pb2.Rescue, _Mapping]] = ..., strict: bool = ..., import_manifest: _Optional[_Union[_import_pb2.ImportManifest, _Mapping]] = ...) -> None: ...
+    def __init__(self, id: _Optional[str] = ..., what: _Optional[_Union[Deed, _Mapping]] = ..., asked_by: _Optional[str] = ..., asked: _Optional[_Union[datetime.datetime, _timestamp_pb2.Timestamp, _Mapping]] = ..., alone_at: _Optional[_Union[datetime.datetime, _timestamp_pb2.Timestamp, _Mapping]] = ..., state: _Optional[_Union[ActState, str]] = ..., ended_by: _Optional[str] = ..., ended: _Optional[_Union[datetime.datetime, _timestamp_pb2.Timestamp, _Mapping]] = ..., set_office: _Optional[_Union[_office_pb2.Office, _Mapping]] = ..., set_shard: _Optional[_Union[_layout_pb2.ShardChange, _Mapping]] = ..., remove_office: _Optional[str] = ..., rescue: _Optional[_Union[_office_pb2.Rescue, _Mapping]] = ..., lost_shard: _Optional[_Union[LostShard, _Mapping]] = ..., strict: bool = ..., import_manifest: _Optional[_Union[_import_pb2.ImportManifest, _Mapping]] = ...) -> None: ...
 
 class AskActRequest(_message.Message):
     __slots__ = ("request_id", "what")

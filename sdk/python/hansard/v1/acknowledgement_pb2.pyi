@@ -147,5 +147,7 @@ class RemindUnacknowledgedRequest(_message.Message):
     def __init__(self, request_id: _Optional[str] = ..., room: _Optional[str] = ..., seq: _Optional[int] = ...) -> None: ...
 
 class RemindUnacknowledgedResponse(_message.Message):
-    __slots__ = ()
-    def __init__(self) -> None: ...
+    __slots__ = ("provisional",)
+    PROVISIONAL_FIELD_NUMBER: _ClassVar[int]
+    provisional: bool
+    def __init__(self, provisional: bool = ...) -> None: ...

@@ -4,6 +4,7 @@ import datetime
 from google.protobuf import duration_pb2 as _duration_pb2
 from google.protobuf import timestamp_pb2 as _timestamp_pb2
 from hansard.v1 import account_pb2 as _account_pb2
+from hansard.v1 import layout_pb2 as _layout_pb2
 from hansard.v1 import office_pb2 as _office_pb2
 from google.protobuf.internal import containers as _containers
 from google.protobuf.internal import enum_type_wrapper as _enum_type_wrapper
@@ -124,7 +125,7 @@ class GetClusterStatusRequest(_message.Message):
     def __init__(self) -> None: ...
 
 class GetClusterStatusResponse(_message.Message):
-    __slots__ = ("cluster", "nodes", "shards", "unconfirmed", "level", "level_since", "upgrade_waits_for", "doubted_time", "cut_off", "for_load_tests", "offices", "rescues", "strict_offices", "failed_links", "shard_advice", "forming")
+    __slots__ = ("cluster", "nodes", "shards", "unconfirmed", "level", "level_since", "upgrade_waits_for", "doubted_time", "cut_off", "for_load_tests", "offices", "rescues", "strict_offices", "failed_links", "shard_advice", "forming", "survival")
     CLUSTER_FIELD_NUMBER: _ClassVar[int]
     NODES_FIELD_NUMBER: _ClassVar[int]
     SHARDS_FIELD_NUMBER: _ClassVar[int]
@@ -141,6 +142,7 @@ class GetClusterStatusResponse(_message.Message):
     FAILED_LINKS_FIELD_NUMBER: _ClassVar[int]
     SHARD_ADVICE_FIELD_NUMBER: _ClassVar[int]
     FORMING_FIELD_NUMBER: _ClassVar[int]
+    SURVIVAL_FIELD_NUMBER: _ClassVar[int]
     cluster: str
     nodes: _containers.RepeatedCompositeFieldContainer[Node]
     shards: _containers.RepeatedCompositeFieldContainer[Shard]
@@ -157,7 +159,8 @@ class GetClusterStatusResponse(_message.Message):
     failed_links: _containers.RepeatedCompositeFieldContainer[_office_pb2.FailedLink]
     shard_advice: _containers.RepeatedScalarFieldContainer[str]
     forming: _containers.RepeatedCompositeFieldContainer[FormingShard]
-    def __init__(self, cluster: _Optional[str] = ..., nodes: _Optional[_Iterable[_Union[Node, _Mapping]]] = ..., shards: _Optional[_Iterable[_Union[Shard, _Mapping]]] = ..., unconfirmed: bool = ..., level: _Optional[int] = ..., level_since: _Optional[_Union[datetime.datetime, _timestamp_pb2.Timestamp, _Mapping]] = ..., upgrade_waits_for: _Optional[str] = ..., doubted_time: _Optional[_Union[DoubtedTime, _Mapping]] = ..., cut_off: _Optional[_Iterable[_Union[CutOffice, _Mapping]]] = ..., for_load_tests: bool = ..., offices: _Optional[_Iterable[_Union[_office_pb2.Office, _Mapping]]] = ..., rescues: _Optional[_Iterable[_Union[RescueStatus, _Mapping]]] = ..., strict_offices: _Optional[_Iterable[str]] = ..., failed_links: _Optional[_Iterable[_Union[_office_pb2.FailedLink, _Mapping]]] = ..., shard_advice: _Optional[_Iterable[str]] = ..., forming: _Optional[_Iterable[_Union[FormingShard, _Mapping]]] = ...) -> None: ...
+    survival: _layout_pb2.Survival
+    def __init__(self, cluster: _Optional[str] = ..., nodes: _Optional[_Iterable[_Union[Node, _Mapping]]] = ..., shards: _Optional[_Iterable[_Union[Shard, _Mapping]]] = ..., unconfirmed: bool = ..., level: _Optional[int] = ..., level_since: _Optional[_Union[datetime.datetime, _timestamp_pb2.Timestamp, _Mapping]] = ..., upgrade_waits_for: _Optional[str] = ..., doubted_time: _Optional[_Union[DoubtedTime, _Mapping]] = ..., cut_off: _Optional[_Iterable[_Union[CutOffice, _Mapping]]] = ..., for_load_tests: bool = ..., offices: _Optional[_Iterable[_Union[_office_pb2.Office, _Mapping]]] = ..., rescues: _Optional[_Iterable[_Union[RescueStatus, _Mapping]]] = ..., strict_offices: _Optional[_Iterable[str]] = ..., failed_links: _Optional[_Iterable[_Union[_office_pb2.FailedLink, _Mapping]]] = ..., shard_advice: _Optional[_Iterable[str]] = ..., forming: _Optional[_Iterable[_Union[FormingShard, _Mapping]]] = ..., survival: _Optional[_Union[_layout_pb2.Survival, _Mapping]] = ...) -> None: ...
 
 class DoubtedTime(_message.Message):
     __slots__ = ("clocks", "believed", "left")
@@ -277,6 +280,84 @@ class SetShardWeightResponse(_message.Message):
     __slots__ = ()
     def __init__(self) -> None: ...
 
+class CancelShardsRequest(_message.Message):
+    __slots__ = ("request_id",)
+    REQUEST_ID_FIELD_NUMBER: _ClassVar[int]
+    request_id: str
+    def __init__(self, request_id: _Optional[str] = ...) -> None: ...
+
+class CancelShardsResponse(_message.Message):
+    __slots__ = ()
+    def __init__(self) -> None: ...
+
+class SetShardRequest(_message.Message):
+    __slots__ = ("request_id", "change")
+    REQUEST_ID_FIELD_NUMBER: _ClassVar[int]
+    CHANGE_FIELD_NUMBER: _ClassVar[int]
+    request_id: str
+    change: _layout_pb2.ShardChange
+    def __init__(self, request_id: _Optional[str] = ..., change: _Optional[_Union[_layout_pb2.ShardChange, _Mapping]] = ...) -> None: ...
+
+class SetShardResponse(_message.Message):
+    __slots__ = ("act",)
+    ACT_FIELD_NUMBER: _ClassVar[int]
+    act: _account_pb2.Act
+    def __init__(self, act: _Optional[_Union[_account_pb2.Act, _Mapping]] = ...) -> None: ...
+
+class RemoveOfficeRequest(_message.Message):
+    __slots__ = ("request_id", "site")
+    REQUEST_ID_FIELD_NUMBER: _ClassVar[int]
+    SITE_FIELD_NUMBER: _ClassVar[int]
+    request_id: str
+    site: str
+    def __init__(self, request_id: _Optional[str] = ..., site: _Optional[str] = ...) -> None: ...
+
+class RemoveOfficeResponse(_message.Message):
+    __slots__ = ("act",)
+    ACT_FIELD_NUMBER: _ClassVar[int]
+    act: _account_pb2.Act
+    def __init__(self, act: _Optional[_Union[_account_pb2.Act, _Mapping]] = ...) -> None: ...
+
+class PreviewLayoutRequest(_message.Message):
+    __slots__ = ("join_node", "decommission_node", "transfer_leader", "move_replica", "rebalance_shard", "add_shards", "set_shard_weight", "cancel_shards", "set_shard", "set_office", "remove_office", "rescue_office", "declare_shard_lost")
+    JOIN_NODE_FIELD_NUMBER: _ClassVar[int]
+    DECOMMISSION_NODE_FIELD_NUMBER: _ClassVar[int]
+    TRANSFER_LEADER_FIELD_NUMBER: _ClassVar[int]
+    MOVE_REPLICA_FIELD_NUMBER: _ClassVar[int]
+    REBALANCE_SHARD_FIELD_NUMBER: _ClassVar[int]
+    ADD_SHARDS_FIELD_NUMBER: _ClassVar[int]
+    SET_SHARD_WEIGHT_FIELD_NUMBER: _ClassVar[int]
+    CANCEL_SHARDS_FIELD_NUMBER: _ClassVar[int]
+    SET_SHARD_FIELD_NUMBER: _ClassVar[int]
+    SET_OFFICE_FIELD_NUMBER: _ClassVar[int]
+    REMOVE_OFFICE_FIELD_NUMBER: _ClassVar[int]
+    RESCUE_OFFICE_FIELD_NUMBER: _ClassVar[int]
+    DECLARE_SHARD_LOST_FIELD_NUMBER: _ClassVar[int]
+    join_node: JoinNodeRequest
+    decommission_node: DecommissionNodeRequest
+    transfer_leader: TransferLeaderRequest
+    move_replica: MoveReplicaRequest
+    rebalance_shard: RebalanceShardRequest
+    add_shards: AddShardsRequest
+    set_shard_weight: SetShardWeightRequest
+    cancel_shards: CancelShardsRequest
+    set_shard: SetShardRequest
+    set_office: SetOfficeRequest
+    remove_office: RemoveOfficeRequest
+    rescue_office: RescueOfficeRequest
+    declare_shard_lost: DeclareShardLostRequest
+    def __init__(self, join_node: _Optional[_Union[JoinNodeRequest, _Mapping]] = ..., decommission_node: _Optional[_Union[DecommissionNodeRequest, _Mapping]] = ..., transfer_leader: _Optional[_Union[TransferLeaderRequest, _Mapping]] = ..., move_replica: _Optional[_Union[MoveReplicaRequest, _Mapping]] = ..., rebalance_shard: _Optional[_Union[RebalanceShardRequest, _Mapping]] = ..., add_shards: _Optional[_Union[AddShardsRequest, _Mapping]] = ..., set_shard_weight: _Optional[_Union[SetShardWeightRequest, _Mapping]] = ..., cancel_shards: _Optional[_Union[CancelShardsRequest, _Mapping]] = ..., set_shard: _Optional[_Union[SetShardRequest, _Mapping]] = ..., set_office: _Optional[_Union[SetOfficeRequest, _Mapping]] = ..., remove_office: _Optional[_Union[RemoveOfficeRequest, _Mapping]] = ..., rescue_office: _Optional[_Union[RescueOfficeRequest, _Mapping]] = ..., declare_shard_lost: _Optional[_Union[DeclareShardLostRequest, _Mapping]] = ...) -> None: ...
+
+class PreviewLayoutResponse(_message.Message):
+    __slots__ = ("before", "after", "warnings")
+    BEFORE_FIELD_NUMBER: _ClassVar[int]
+    AFTER_FIELD_NUMBER: _ClassVar[int]
+    WARNINGS_FIELD_NUMBER: _ClassVar[int]
+    before: _layout_pb2.Survival
+    after: _layout_pb2.Survival
+    warnings: _containers.RepeatedScalarFieldContainer[str]
+    def __init__(self, before: _Optional[_Union[_layout_pb2.Survival, _Mapping]] = ..., after: _Optional[_Union[_layout_pb2.Survival, _Mapping]] = ..., warnings: _Optional[_Iterable[str]] = ...) -> None: ...
+
 class SetOfficeRequest(_message.Message):
     __slots__ = ("request_id", "office", "strict")
     REQUEST_ID_FIELD_NUMBER: _ClassVar[int]
@@ -294,10 +375,12 @@ class SetOfficeResponse(_message.Message):
     def __init__(self, act: _Optional[_Union[_account_pb2.Act, _Mapping]] = ...) -> None: ...
 
 class UpgradeClusterRequest(_message.Message):
-    __slots__ = ("request_id",)
+    __slots__ = ("request_id", "force")
     REQUEST_ID_FIELD_NUMBER: _ClassVar[int]
+    FORCE_FIELD_NUMBER: _ClassVar[int]
     request_id: str
-    def __init__(self, request_id: _Optional[str] = ...) -> None: ...
+    force: bool
+    def __init__(self, request_id: _Optional[str] = ..., force: bool = ...) -> None: ...
 
 class UpgradeClusterResponse(_message.Message):
     __slots__ = ()
@@ -338,6 +421,20 @@ class RescueOfficeRequest(_message.Message):
     def __init__(self, request_id: _Optional[str] = ..., rescue: _Optional[_Union[_office_pb2.Rescue, _Mapping]] = ...) -> None: ...
 
 class RescueOfficeResponse(_message.Message):
+    __slots__ = ("act",)
+    ACT_FIELD_NUMBER: _ClassVar[int]
+    act: _account_pb2.Act
+    def __init__(self, act: _Optional[_Union[_account_pb2.Act, _Mapping]] = ...) -> None: ...
+
+class DeclareShardLostRequest(_message.Message):
+    __slots__ = ("request_id", "lost_shard")
+    REQUEST_ID_FIELD_NUMBER: _ClassVar[int]
+    LOST_SHARD_FIELD_NUMBER: _ClassVar[int]
+    request_id: str
+    lost_shard: _account_pb2.LostShard
+    def __init__(self, request_id: _Optional[str] = ..., lost_shard: _Optional[_Union[_account_pb2.LostShard, _Mapping]] = ...) -> None: ...
+
+class DeclareShardLostResponse(_message.Message):
     __slots__ = ("act",)
     ACT_FIELD_NUMBER: _ClassVar[int]
     act: _account_pb2.Act

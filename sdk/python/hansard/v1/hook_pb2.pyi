@@ -115,10 +115,12 @@ class CreateHookRequest(_message.Message):
     def __init__(self, request_id: _Optional[str] = ..., room: _Optional[str] = ..., kind: _Optional[_Union[_event_pb2.HookKind, str]] = ..., name: _Optional[str] = ..., secret_hash: _Optional[bytes] = ..., signing_secret: _Optional[bytes] = ..., url: _Optional[str] = ..., command: _Optional[str] = ..., allow_mentions: bool = ...) -> None: ...
 
 class CreateHookResponse(_message.Message):
-    __slots__ = ("hook",)
+    __slots__ = ("hook", "provisional")
     HOOK_FIELD_NUMBER: _ClassVar[int]
+    PROVISIONAL_FIELD_NUMBER: _ClassVar[int]
     hook: Hook
-    def __init__(self, hook: _Optional[_Union[Hook, _Mapping]] = ...) -> None: ...
+    provisional: bool
+    def __init__(self, hook: _Optional[_Union[Hook, _Mapping]] = ..., provisional: bool = ...) -> None: ...
 
 class ListHooksRequest(_message.Message):
     __slots__ = ("room",)
@@ -147,10 +149,12 @@ class RotateHookRequest(_message.Message):
     def __init__(self, request_id: _Optional[str] = ..., room: _Optional[str] = ..., hook: _Optional[str] = ..., secret_hash: _Optional[bytes] = ..., signing_secret: _Optional[bytes] = ...) -> None: ...
 
 class RotateHookResponse(_message.Message):
-    __slots__ = ("seq",)
+    __slots__ = ("seq", "provisional")
     SEQ_FIELD_NUMBER: _ClassVar[int]
+    PROVISIONAL_FIELD_NUMBER: _ClassVar[int]
     seq: int
-    def __init__(self, seq: _Optional[int] = ...) -> None: ...
+    provisional: bool
+    def __init__(self, seq: _Optional[int] = ..., provisional: bool = ...) -> None: ...
 
 class ResumeHookRequest(_message.Message):
     __slots__ = ("request_id", "room", "hook", "skip")
@@ -165,10 +169,12 @@ class ResumeHookRequest(_message.Message):
     def __init__(self, request_id: _Optional[str] = ..., room: _Optional[str] = ..., hook: _Optional[str] = ..., skip: bool = ...) -> None: ...
 
 class ResumeHookResponse(_message.Message):
-    __slots__ = ("seq",)
+    __slots__ = ("seq", "provisional")
     SEQ_FIELD_NUMBER: _ClassVar[int]
+    PROVISIONAL_FIELD_NUMBER: _ClassVar[int]
     seq: int
-    def __init__(self, seq: _Optional[int] = ...) -> None: ...
+    provisional: bool
+    def __init__(self, seq: _Optional[int] = ..., provisional: bool = ...) -> None: ...
 
 class RevokeHookRequest(_message.Message):
     __slots__ = ("request_id", "room", "hook")
@@ -181,7 +187,9 @@ class RevokeHookRequest(_message.Message):
     def __init__(self, request_id: _Optional[str] = ..., room: _Optional[str] = ..., hook: _Optional[str] = ...) -> None: ...
 
 class RevokeHookResponse(_message.Message):
-    __slots__ = ("seq",)
+    __slots__ = ("seq", "provisional")
     SEQ_FIELD_NUMBER: _ClassVar[int]
+    PROVISIONAL_FIELD_NUMBER: _ClassVar[int]
     seq: int
-    def __init__(self, seq: _Optional[int] = ...) -> None: ...
+    provisional: bool
+    def __init__(self, seq: _Optional[int] = ..., provisional: bool = ...) -> None: ...

@@ -309,8 +309,10 @@ class SaveMessageRequest(_message.Message):
     def __init__(self, request_id: _Optional[str] = ..., room: _Optional[str] = ..., seq: _Optional[int] = ..., remind_at: _Optional[_Union[datetime.datetime, _timestamp_pb2.Timestamp, _Mapping]] = ..., remove: bool = ...) -> None: ...
 
 class SaveMessageResponse(_message.Message):
-    __slots__ = ()
-    def __init__(self) -> None: ...
+    __slots__ = ("provisional",)
+    PROVISIONAL_FIELD_NUMBER: _ClassVar[int]
+    provisional: bool
+    def __init__(self, provisional: bool = ...) -> None: ...
 
 class ListSavedRequest(_message.Message):
     __slots__ = ("page_size", "page_token")
@@ -355,10 +357,12 @@ class MarkReadRequest(_message.Message):
     def __init__(self, request_id: _Optional[str] = ..., room: _Optional[str] = ..., seq: _Optional[int] = ...) -> None: ...
 
 class MarkReadResponse(_message.Message):
-    __slots__ = ("seq",)
+    __slots__ = ("seq", "provisional")
     SEQ_FIELD_NUMBER: _ClassVar[int]
+    PROVISIONAL_FIELD_NUMBER: _ClassVar[int]
     seq: int
-    def __init__(self, seq: _Optional[int] = ...) -> None: ...
+    provisional: bool
+    def __init__(self, seq: _Optional[int] = ..., provisional: bool = ...) -> None: ...
 
 class ListUnreadRequest(_message.Message):
     __slots__ = ("rooms", "page_size", "page_token")
@@ -529,8 +533,10 @@ class MarkUnreadRequest(_message.Message):
     def __init__(self, request_id: _Optional[str] = ..., room: _Optional[str] = ..., seq: _Optional[int] = ...) -> None: ...
 
 class MarkUnreadResponse(_message.Message):
-    __slots__ = ()
-    def __init__(self) -> None: ...
+    __slots__ = ("provisional",)
+    PROVISIONAL_FIELD_NUMBER: _ClassVar[int]
+    provisional: bool
+    def __init__(self, provisional: bool = ...) -> None: ...
 
 class ListInboxRequest(_message.Message):
     __slots__ = ("page_size", "page_token")
@@ -563,8 +569,10 @@ class MarkRepliesReadRequest(_message.Message):
     def __init__(self, request_id: _Optional[str] = ..., room: _Optional[str] = ..., root_seq: _Optional[int] = ..., seq: _Optional[int] = ...) -> None: ...
 
 class MarkRepliesReadResponse(_message.Message):
-    __slots__ = ()
-    def __init__(self) -> None: ...
+    __slots__ = ("provisional",)
+    PROVISIONAL_FIELD_NUMBER: _ClassVar[int]
+    provisional: bool
+    def __init__(self, provisional: bool = ...) -> None: ...
 
 class MarkMentionReadRequest(_message.Message):
     __slots__ = ("request_id", "room", "seq")
@@ -577,8 +585,10 @@ class MarkMentionReadRequest(_message.Message):
     def __init__(self, request_id: _Optional[str] = ..., room: _Optional[str] = ..., seq: _Optional[int] = ...) -> None: ...
 
 class MarkMentionReadResponse(_message.Message):
-    __slots__ = ()
-    def __init__(self) -> None: ...
+    __slots__ = ("provisional",)
+    PROVISIONAL_FIELD_NUMBER: _ClassVar[int]
+    provisional: bool
+    def __init__(self, provisional: bool = ...) -> None: ...
 
 class ListFilesRequest(_message.Message):
     __slots__ = ("room", "page_size", "page_token")
@@ -611,8 +621,10 @@ class FollowThreadRequest(_message.Message):
     def __init__(self, request_id: _Optional[str] = ..., room: _Optional[str] = ..., root_seq: _Optional[int] = ..., stop: bool = ...) -> None: ...
 
 class FollowThreadResponse(_message.Message):
-    __slots__ = ()
-    def __init__(self) -> None: ...
+    __slots__ = ("provisional",)
+    PROVISIONAL_FIELD_NUMBER: _ClassVar[int]
+    provisional: bool
+    def __init__(self, provisional: bool = ...) -> None: ...
 
 class ListFollowedThreadsRequest(_message.Message):
     __slots__ = ("page_size", "page_token")

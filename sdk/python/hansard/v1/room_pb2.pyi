@@ -127,10 +127,12 @@ class CreateRoomRequest(_message.Message):
     def __init__(self, request_id: _Optional[str] = ..., name: _Optional[str] = ..., topic: _Optional[str] = ..., visibility: _Optional[_Union[_event_pb2.Visibility, str]] = ..., home: _Optional[str] = ..., confirmed: bool = ...) -> None: ...
 
 class CreateRoomResponse(_message.Message):
-    __slots__ = ("room",)
+    __slots__ = ("room", "provisional")
     ROOM_FIELD_NUMBER: _ClassVar[int]
+    PROVISIONAL_FIELD_NUMBER: _ClassVar[int]
     room: Room
-    def __init__(self, room: _Optional[_Union[Room, _Mapping]] = ...) -> None: ...
+    provisional: bool
+    def __init__(self, room: _Optional[_Union[Room, _Mapping]] = ..., provisional: bool = ...) -> None: ...
 
 class OpenDirectRoomRequest(_message.Message):
     __slots__ = ("request_id", "person")
@@ -141,10 +143,12 @@ class OpenDirectRoomRequest(_message.Message):
     def __init__(self, request_id: _Optional[str] = ..., person: _Optional[str] = ...) -> None: ...
 
 class OpenDirectRoomResponse(_message.Message):
-    __slots__ = ("room",)
+    __slots__ = ("room", "provisional")
     ROOM_FIELD_NUMBER: _ClassVar[int]
+    PROVISIONAL_FIELD_NUMBER: _ClassVar[int]
     room: Room
-    def __init__(self, room: _Optional[_Union[Room, _Mapping]] = ...) -> None: ...
+    provisional: bool
+    def __init__(self, room: _Optional[_Union[Room, _Mapping]] = ..., provisional: bool = ...) -> None: ...
 
 class BranchRoomRequest(_message.Message):
     __slots__ = ("request_id", "room", "branch")
@@ -357,8 +361,10 @@ class SetRoomNotifyRequest(_message.Message):
     def __init__(self, request_id: _Optional[str] = ..., room: _Optional[str] = ..., notify: _Optional[_Union[RoomNotify, str]] = ...) -> None: ...
 
 class SetRoomNotifyResponse(_message.Message):
-    __slots__ = ()
-    def __init__(self) -> None: ...
+    __slots__ = ("provisional",)
+    PROVISIONAL_FIELD_NUMBER: _ClassVar[int]
+    provisional: bool
+    def __init__(self, provisional: bool = ...) -> None: ...
 
 class OpenGroupTalkRequest(_message.Message):
     __slots__ = ("request_id", "people")
@@ -369,12 +375,14 @@ class OpenGroupTalkRequest(_message.Message):
     def __init__(self, request_id: _Optional[str] = ..., people: _Optional[_Iterable[str]] = ...) -> None: ...
 
 class OpenGroupTalkResponse(_message.Message):
-    __slots__ = ("room", "left_out")
+    __slots__ = ("room", "left_out", "provisional")
     ROOM_FIELD_NUMBER: _ClassVar[int]
     LEFT_OUT_FIELD_NUMBER: _ClassVar[int]
+    PROVISIONAL_FIELD_NUMBER: _ClassVar[int]
     room: Room
     left_out: _containers.RepeatedCompositeFieldContainer[LeftOut]
-    def __init__(self, room: _Optional[_Union[Room, _Mapping]] = ..., left_out: _Optional[_Iterable[_Union[LeftOut, _Mapping]]] = ...) -> None: ...
+    provisional: bool
+    def __init__(self, room: _Optional[_Union[Room, _Mapping]] = ..., left_out: _Optional[_Iterable[_Union[LeftOut, _Mapping]]] = ..., provisional: bool = ...) -> None: ...
 
 class LeftOut(_message.Message):
     __slots__ = ("person", "reason", "message")

@@ -8,6 +8,7 @@ export * from "./hansard/v1/draft_pb.js";
 export * from "./hansard/v1/event_pb.js";
 export * from "./hansard/v1/hook_pb.js";
 export * from "./hansard/v1/import_pb.js";
+export * from "./hansard/v1/layout_pb.js";
 export * from "./hansard/v1/message_pb.js";
 export * from "./hansard/v1/office_pb.js";
 export * from "./hansard/v1/operator_pb.js";

@@ -8,8 +8,10 @@ import type { GenEnum, GenFile, GenMessage, GenService } from "@bufbuild/protobu
 import { enumDesc, fileDesc, messageDesc, serviceDesc } from "@bufbuild/protobuf/codegenv2";
 import type { Duration, Timestamp } from "@bufbuild/protobuf/wkt";
 import { file_google_protobuf_duration, file_google_protobuf_timestamp } from "@bufbuild/protobuf/wkt";
-import type { Act } from "./account_pb.js";
+import type { Act, LostShard } from "./account_pb.js";
 import { file_hansard_v1_account } from "./account_pb.js";
+import type { ShardChange, Survival } from "./layout_pb.js";
+import { file_hansard_v1_layout } from "./layout_pb.js";
 import type { FailedLink, HomeForm, ListUnreachedOfficesRequestSchema, ListUnreachedOfficesResponseSchema, Office, Rescue } from "./office_pb.js";
 import { file_hansard_v1_office } from "./office_pb.js";
 import type { Message } from "@bufbuild/protobuf";
@@ -18,7 +20,7 @@ import type { Message } from "@bufbuild/protobuf";
  * Describes the file hansard/v1/cluster.proto.
  */
 export const file_hansard_v1_cluster: GenFile = /*@__PURE__*/
-  fileDesc("ChhoYW5zYXJkL3YxL2NsdXN0ZXIucHJvdG8SCmhhbnNhcmQudjEi2QIKBE5vZGUSCgoCaWQYASABKAQSDAoEbmFtZRgCIAEoCRIMCgRzaXRlGAMgASgJEg8KB2FkZHJlc3MYBCABKAkSJAoFc3RhdGUYBSABKA4yFS5oYW5zYXJkLnYxLk5vZGVTdGF0ZRIRCglyZWFjaGFibGUYBiABKAgSDgoGdm90ZXJzGAcgASgNEg8KB2xlYWRlcnMYCCABKA0SDwoHcmVsZWFzZRgJIAEoCRIUCgxuZXdlc3RfbGV2ZWwYCiABKA0SGwoOY2xvY2tfYWhlYWRfbXMYDCABKANIAIgBARIWCglkaXNrX2ZyZWUYDSABKARIAYgBARIuCgpsYXN0X2hlYXJkGA4gASgLMhouZ29vZ2xlLnByb3RvYnVmLlRpbWVzdGFtcBIRCgl3YWl0c19mb3IYDyABKAlCEQoPX2Nsb2NrX2FoZWFkX21zQgwKCl9kaXNrX2ZyZWUi8QIKBVNoYXJkEgoKAmlkGAEgASgJEgwKBG5hbWUYAiABKAkSDgoGdm90ZXJzGAMgAygEEhAKCGxlYXJuZXJzGAQgAygEEg4KBmxlYWRlchgFIAEoBBINCgVlcG9jaBgGIAEoBBIVCg1hcHBsaWVkX2luZGV4GAcgASgEEhMKC3JlY29yZF9zaXplGAggASgEEhMKC3JlY29yZF9yb290GAkgASgJEiUKCHJlcGxpY2FzGAogAygLMhMuaGFuc2FyZC52MS5SZXBsaWNhEhYKDm9yZGVyZWRfbGVhZGVyGAsgASgEEhYKDm9yZGVyZWRfdm90ZXJzGAwgAygEEgwKBGhvbWUYDSABKAkSIgoEZm9ybRgOIAEoDjIULmhhbnNhcmQudjEuSG9tZUZvcm0SEQoJb2JzZXJ2ZXJzGA8gAygEEhMKBndlaWdodBgQIAEoDUgAiAEBEhAKCGNvbmZpbmVkGBEgAygJQgkKB193ZWlnaHQiUQoMRm9ybWluZ1NoYXJkEgwKBGhvbWUYASABKAkSEAoIY29uZmluZWQYAiADKAkSDgoGdm90ZXJzGAMgAygEEhEKCXdhaXRzX2ZvchgEIAEoCSI9CgdSZXBsaWNhEgwKBG5vZGUYASABKAQSFQoNYXBwbGllZF9pbmRleBgCIAEoBBINCgVsYWNrcxgDIAEoBCIZChdHZXRDbHVzdGVyU3RhdHVzUmVxdWVzdCKlBAoYR2V0Q2x1c3RlclN0YXR1c1Jlc3BvbnNlEg8KB2NsdXN0ZXIYASABKAkSHwoFbm9kZXMYAiADKAsyEC5oYW5zYXJkLnYxLk5vZGUSIQoGc2hhcmRzGAMgAygLMhEuaGFuc2FyZC52MS5TaGFyZBITCgt1bmNvbmZpcm1lZBgEIAEoCBINCgVsZXZlbBgFIAEoDRIvCgtsZXZlbF9zaW5jZRgGIAEoCzIaLmdvb2dsZS5wcm90b2J1Zi5UaW1lc3RhbXASGQoRdXBncmFkZV93YWl0c19mb3IYByABKAkSLQoMZG91YnRlZF90aW1lGAggASgLMhcuaGFuc2FyZC52MS5Eb3VidGVkVGltZRImCgdjdXRfb2ZmGAwgAygLMhUuaGFuc2FyZC52MS5DdXRPZmZpY2USFgoOZm9yX2xvYWRfdGVzdHMYCSABKAgSIwoHb2ZmaWNlcxgKIAMoCzISLmhhbnNhcmQudjEuT2ZmaWNlEikKB3Jlc2N1ZXMYFCADKAsyGC5oYW5zYXJkLnYxLlJlc2N1ZVN0YXR1cxIWCg5zdHJpY3Rfb2ZmaWNlcxgVIAMoCRIsCgxmYWlsZWRfbGlua3MYFiADKAsyFi5oYW5zYXJkLnYxLkZhaWxlZExpbmsSFAoMc2hhcmRfYWR2aWNlGBcgAygJEikKB2Zvcm1pbmcYGCADKAsyGC5oYW5zYXJkLnYxLkZvcm1pbmdTaGFyZCKQAQoLRG91YnRlZFRpbWUSKgoGY2xvY2tzGAEgASgLMhouZ29vZ2xlLnByb3RvYnVmLlRpbWVzdGFtcBIsCghiZWxpZXZlZBgCIAEoCzIaLmdvb2dsZS5wcm90b2J1Zi5UaW1lc3RhbXASJwoEbGVmdBgDIAEoCzIZLmdvb2dsZS5wcm90b2J1Zi5EdXJhdGlvbiKCAQoJQ3V0T2ZmaWNlEgwKBHNpdGUYASABKAkSDQoFYWxvbmUYAiABKAgSKQoFc2luY2UYAyABKAsyGi5nb29nbGUucHJvdG9idWYuVGltZXN0YW1wEi0KCmxlYXNlX2xlZnQYBCABKAsyGS5nb29nbGUucHJvdG9idWYuRHVyYXRpb24iMwoPSm9pbk5vZGVSZXF1ZXN0EhIKCnJlcXVlc3RfaWQYASABKAkSDAoEbm9kZRgCIAEoBCISChBKb2luTm9kZVJlc3BvbnNlIjsKF0RlY29tbWlzc2lvbk5vZGVSZXF1ZXN0EhIKCnJlcXVlc3RfaWQYASABKAkSDAoEbm9kZRgCIAEoBCIaChhEZWNvbW1pc3Npb25Ob2RlUmVzcG9uc2UiSwoVVHJhbnNmZXJMZWFkZXJSZXF1ZXN0EhIKCnJlcXVlc3RfaWQYASABKAkSDQoFc2hhcmQYAiABKAkSDwoHdG9fbm9kZRgDIAEoBCIYChZUcmFuc2ZlckxlYWRlclJlc3BvbnNlIlsKEk1vdmVSZXBsaWNhUmVxdWVzdBISCgpyZXF1ZXN0X2lkGAEgASgJEg0KBXNoYXJkGAIgASgJEhEKCWZyb21fbm9kZRgDIAEoBBIPCgd0b19ub2RlGAQgASgEIhUKE01vdmVSZXBsaWNhUmVzcG9uc2UiOgoVUmViYWxhbmNlU2hhcmRSZXF1ZXN0EhIKCnJlcXVlc3RfaWQYASABKAkSDQoFc2hhcmQYAiABKAkiGAoWUmViYWxhbmNlU2hhcmRSZXNwb25zZSJXChBBZGRTaGFyZHNSZXF1ZXN0EhIKCnJlcXVlc3RfaWQYASABKAkSDQoFY291bnQYAiABKA0SDgoGb2ZmaWNlGAMgASgJEhAKCGNvbmZpbmVkGAQgAygJIhMKEUFkZFNoYXJkc1Jlc3BvbnNlIloKFVNldFNoYXJkV2VpZ2h0UmVxdWVzdBISCgpyZXF1ZXN0X2lkGAEgASgJEg0KBXNoYXJkGAIgASgJEhMKBndlaWdodBgDIAEoDUgAiAEBQgkKB193ZWlnaHQiGAoWU2V0U2hhcmRXZWlnaHRSZXNwb25zZSJqChBTZXRPZmZpY2VSZXF1ZXN0EhIKCnJlcXVlc3RfaWQYASABKAkSIgoGb2ZmaWNlGAIgASgLMhIuaGFuc2FyZC52MS5PZmZpY2USEwoGc3RyaWN0GAMgASgISACIAQFCCQoHX3N0cmljdCIxChFTZXRPZmZpY2VSZXNwb25zZRIcCgNhY3QYASABKAsyDy5oYW5zYXJkLnYxLkFjdCIrChVVcGdyYWRlQ2x1c3RlclJlcXVlc3QSEgoKcmVxdWVzdF9pZBgBIAEoCSIYChZVcGdyYWRlQ2x1c3RlclJlc3BvbnNlIoMBChJSZXZva2VUb2tlblJlcXVlc3QSEgoKcmVxdWVzdF9pZBgBIAEoCRISCgh0b2tlbl9pZBgCIAEoCUgAEhAKBnBlcnNvbhgDIAEoCUgAEikKBXRva2VuGAQgASgLMhguaGFuc2FyZC52MS5SZXZva2VkVG9rZW5IAEIICgZ0YXJnZXQiRwoMUmV2b2tlZFRva2VuEgoKAmlkGAEgASgJEisKB2V4cGlyZXMYAiABKAsyGi5nb29nbGUucHJvdG9idWYuVGltZXN0YW1wIiIKE1Jldm9rZVRva2VuUmVzcG9uc2USCwoDYWN0GAEgASgJIk0KE1Jlc2N1ZU9mZmljZVJlcXVlc3QSEgoKcmVxdWVzdF9pZBgBIAEoCRIiCgZyZXNjdWUYAiABKAsyEi5oYW5zYXJkLnYxLlJlc2N1ZSI0ChRSZXNjdWVPZmZpY2VSZXNwb25zZRIcCgNhY3QYASABKAsyDy5oYW5zYXJkLnYxLkFjdCJ+CgxSZXNjdWVTdGF0dXMSIgoGcmVzY3VlGAEgASgLMhIuaGFuc2FyZC52MS5SZXNjdWUSDgoGc2hhcmRzGAIgAygJEhEKCXdhaXRzX2ZvchgDIAEoCRInCgRsZWZ0GAQgASgLMhkuZ29vZ2xlLnByb3RvYnVmLkR1cmF0aW9uIhcKFU1lYXN1cmVDbHVzdGVyUmVxdWVzdCJDChZNZWFzdXJlQ2x1c3RlclJlc3BvbnNlEikKBnNoYXJkcxgBIAMoCzIZLmhhbnNhcmQudjEuU2hhcmRNZWFzdXJlcyKeAQoNU2hhcmRNZWFzdXJlcxIMCgRuYW1lGAEgASgJEhAKCHJlcGxpY2FzGAIgASgNEg8KB2VudHJpZXMYAyABKAQSDQoFYnl0ZXMYBCABKAQSDQoFcm9vbXMYBSABKAQSDgoGcGVvcGxlGAYgASgEEhYKDnJlY2VudF9lbnRyaWVzGAcgASgEEhYKDnJlY2VudF9zZWNvbmRzGAggASgEIkMKFUdldENoZWNrcG9pbnRzUmVxdWVzdBIqCgVrbm93bhgBIAMoCzIbLmhhbnNhcmQudjEuS25vd25DaGVja3BvaW50Ii4KD0tub3duQ2hlY2twb2ludBINCgVzaGFyZBgBIAEoCRIMCgRzaXplGAIgASgEIksKFkdldENoZWNrcG9pbnRzUmVzcG9uc2USMQoLY2hlY2twb2ludHMYASADKAsyHC5oYW5zYXJkLnYxLlJlY29yZENoZWNrcG9pbnQifgoQUmVjb3JkQ2hlY2twb2ludBINCgVzaGFyZBgBIAEoCRIMCgRub3RlGAIgASgJEhMKC2NvbnNpc3RlbmN5GAMgAygMEg4KBnZvdGVycxgEIAMoCRIoCgRtYWRlGEYgASgLMhouZ29vZ2xlLnByb3RvYnVmLlRpbWVzdGFtcCItChNNZWFzdXJlRmlsZXNSZXF1ZXN0EhYKDnJlY2VudF9zZWNvbmRzGAEgASgEIjsKFE1lYXN1cmVGaWxlc1Jlc3BvbnNlEg0KBWJ5dGVzGAEgASgEEhQKDHJlY2VudF9ieXRlcxgCIAEoBCITChFHZXRCYWNrbG9nUmVxdWVzdCKUAQoSR2V0QmFja2xvZ1Jlc3BvbnNlEicKBGhlbGQYASABKAsyGS5oYW5zYXJkLnYxLlJldmlld0JhY2tsb2cSKQoGcGFzc2VkGAIgASgLMhkuaGFuc2FyZC52MS5SZXZpZXdCYWNrbG9nEioKB3dvcmtlcnMYAyADKAsyGS5oYW5zYXJkLnYxLldvcmtlckJhY2tsb2ciTQoNUmV2aWV3QmFja2xvZxIQCghtZXNzYWdlcxgBIAEoBBIqCgZvbGRlc3QYAiABKAsyGi5nb29nbGUucHJvdG9idWYuVGltZXN0YW1wIl8KDVdvcmtlckJhY2tsb2cSDAoEbmFtZRgBIAEoCRIVCg1zdGlsbF9zZWNvbmRzGAIgASgEEikKBW1vdmVkGAMgASgLMhouZ29vZ2xlLnByb3RvYnVmLlRpbWVzdGFtcCqVAQoJTm9kZVN0YXRlEhoKFk5PREVfU1RBVEVfVU5TUEVDSUZJRUQQABIWChJOT0RFX1NUQVRFX1NUQU5EQlkQARIVChFOT0RFX1NUQVRFX0FDVElWRRACEh4KGk5PREVfU1RBVEVfREVDT01NSVNTSU9OSU5HEAMSHQoZTk9ERV9TVEFURV9ERUNPTU1JU1NJT05FRBAEMr0LCg5DbHVzdGVyU2VydmljZRJdChBHZXRDbHVzdGVyU3RhdHVzEiMuaGFuc2FyZC52MS5HZXRDbHVzdGVyU3RhdHVzUmVxdWVzdBokLmhhbnNhcmQudjEuR2V0Q2x1c3RlclN0YXR1c1Jlc3BvbnNlEkUKCEpvaW5Ob2RlEhsuaGFuc2FyZC52MS5Kb2luTm9kZVJlcXVlc3QaHC5oYW5zYXJkLnYxLkpvaW5Ob2RlUmVzcG9uc2USXQoQRGVjb21taXNzaW9uTm9kZRIjLmhhbnNhcmQudjEuRGVjb21taXNzaW9uTm9kZVJlcXVlc3QaJC5oYW5zYXJkLnYxLkRlY29tbWlzc2lvbk5vZGVSZXNwb25zZRJXCg5UcmFuc2ZlckxlYWRlchIhLmhhbnNhcmQudjEuVHJhbnNmZXJMZWFkZXJSZXF1ZXN0GiIuaGFuc2FyZC52MS5UcmFuc2ZlckxlYWRlclJlc3BvbnNlEk4KC01vdmVSZXBsaWNhEh4uaGFuc2FyZC52MS5Nb3ZlUmVwbGljYVJlcXVlc3QaHy5oYW5zYXJkLnYxLk1vdmVSZXBsaWNhUmVzcG9uc2USVwoOUmViYWxhbmNlU2hhcmQSIS5oYW5zYXJkLnYxLlJlYmFsYW5jZVNoYXJkUmVxdWVzdBoiLmhhbnNhcmQudjEuUmViYWxhbmNlU2hhcmRSZXNwb25zZRJICglBZGRTaGFyZHMSHC5oYW5zYXJkLnYxLkFkZFNoYXJkc1JlcXVlc3QaHS5oYW5zYXJkLnYxLkFkZFNoYXJkc1Jlc3BvbnNlElcKDlNldFNoYXJkV2VpZ2h0EiEuaGFuc2FyZC52MS5TZXRTaGFyZFdlaWdodFJlcXVlc3QaIi5oYW5zYXJkLnYxLlNldFNoYXJkV2VpZ2h0UmVzcG9uc2USSAoJU2V0T2ZmaWNlEhwuaGFuc2FyZC52MS5TZXRPZmZpY2VSZXF1ZXN0Gh0uaGFuc2FyZC52MS5TZXRPZmZpY2VSZXNwb25zZRJXCg5VcGdyYWRlQ2x1c3RlchIhLmhhbnNhcmQudjEuVXBncmFkZUNsdXN0ZXJSZXF1ZXN0GiIuaGFuc2FyZC52MS5VcGdyYWRlQ2x1c3RlclJlc3BvbnNlEk4KC1Jldm9rZVRva2VuEh4uaGFuc2FyZC52MS5SZXZva2VUb2tlblJlcXVlc3QaHy5oYW5zYXJkLnYxLlJldm9rZVRva2VuUmVzcG9uc2USUQoMUmVzY3VlT2ZmaWNlEh8uaGFuc2FyZC52MS5SZXNjdWVPZmZpY2VSZXF1ZXN0GiAuaGFuc2FyZC52MS5SZXNjdWVPZmZpY2VSZXNwb25zZRJpChRMaXN0VW5yZWFjaGVkT2ZmaWNlcxInLmhhbnNhcmQudjEuTGlzdFVucmVhY2hlZE9mZmljZXNSZXF1ZXN0GiguaGFuc2FyZC52MS5MaXN0VW5yZWFjaGVkT2ZmaWNlc1Jlc3BvbnNlElcKDk1lYXN1cmVDbHVzdGVyEiEuaGFuc2FyZC52MS5NZWFzdXJlQ2x1c3RlclJlcXVlc3QaIi5oYW5zYXJkLnYxLk1lYXN1cmVDbHVzdGVyUmVzcG9uc2USVwoOR2V0Q2hlY2twb2ludHMSIS5oYW5zYXJkLnYxLkdldENoZWNrcG9pbnRzUmVxdWVzdBoiLmhhbnNhcmQudjEuR2V0Q2hlY2twb2ludHNSZXNwb25zZRJRCgxNZWFzdXJlRmlsZXMSHy5oYW5zYXJkLnYxLk1lYXN1cmVGaWxlc1JlcXVlc3QaIC5oYW5zYXJkLnYxLk1lYXN1cmVGaWxlc1Jlc3BvbnNlEksKCkdldEJhY2tsb2cSHS5oYW5zYXJkLnYxLkdldEJhY2tsb2dSZXF1ZXN0Gh4uaGFuc2FyZC52MS5HZXRCYWNrbG9nUmVzcG9uc2ViBnByb3RvMw", [file_google_protobuf_duration, file_google_protobuf_timestamp, file_hansard_v1_account, file_hansard_v1_office]);
+  fileDesc("ChhoYW5zYXJkL3YxL2NsdXN0ZXIucHJvdG8SCmhhbnNhcmQudjEi2QIKBE5vZGUSCgoCaWQYASABKAQSDAoEbmFtZRgCIAEoCRIMCgRzaXRlGAMgASgJEg8KB2FkZHJlc3MYBCABKAkSJAoFc3RhdGUYBSABKA4yFS5oYW5zYXJkLnYxLk5vZGVTdGF0ZRIRCglyZWFjaGFibGUYBiABKAgSDgoGdm90ZXJzGAcgASgNEg8KB2xlYWRlcnMYCCABKA0SDwoHcmVsZWFzZRgJIAEoCRIUCgxuZXdlc3RfbGV2ZWwYCiABKA0SGwoOY2xvY2tfYWhlYWRfbXMYDCABKANIAIgBARIWCglkaXNrX2ZyZWUYDSABKARIAYgBARIuCgpsYXN0X2hlYXJkGA4gASgLMhouZ29vZ2xlLnByb3RvYnVmLlRpbWVzdGFtcBIRCgl3YWl0c19mb3IYDyABKAlCEQoPX2Nsb2NrX2FoZWFkX21zQgwKCl9kaXNrX2ZyZWUi8QIKBVNoYXJkEgoKAmlkGAEgASgJEgwKBG5hbWUYAiABKAkSDgoGdm90ZXJzGAMgAygEEhAKCGxlYXJuZXJzGAQgAygEEg4KBmxlYWRlchgFIAEoBBINCgVlcG9jaBgGIAEoBBIVCg1hcHBsaWVkX2luZGV4GAcgASgEEhMKC3JlY29yZF9zaXplGAggASgEEhMKC3JlY29yZF9yb290GAkgASgJEiUKCHJlcGxpY2FzGAogAygLMhMuaGFuc2FyZC52MS5SZXBsaWNhEhYKDm9yZGVyZWRfbGVhZGVyGAsgASgEEhYKDm9yZGVyZWRfdm90ZXJzGAwgAygEEgwKBGhvbWUYDSABKAkSIgoEZm9ybRgOIAEoDjIULmhhbnNhcmQudjEuSG9tZUZvcm0SEQoJb2JzZXJ2ZXJzGA8gAygEEhMKBndlaWdodBgQIAEoDUgAiAEBEhAKCGNvbmZpbmVkGBEgAygJQgkKB193ZWlnaHQiUQoMRm9ybWluZ1NoYXJkEgwKBGhvbWUYASABKAkSEAoIY29uZmluZWQYAiADKAkSDgoGdm90ZXJzGAMgAygEEhEKCXdhaXRzX2ZvchgEIAEoCSI9CgdSZXBsaWNhEgwKBG5vZGUYASABKAQSFQoNYXBwbGllZF9pbmRleBgCIAEoBBINCgVsYWNrcxgDIAEoBCIZChdHZXRDbHVzdGVyU3RhdHVzUmVxdWVzdCLNBAoYR2V0Q2x1c3RlclN0YXR1c1Jlc3BvbnNlEg8KB2NsdXN0ZXIYASABKAkSHwoFbm9kZXMYAiADKAsyEC5oYW5zYXJkLnYxLk5vZGUSIQoGc2hhcmRzGAMgAygLMhEuaGFuc2FyZC52MS5TaGFyZBITCgt1bmNvbmZpcm1lZBgEIAEoCBINCgVsZXZlbBgFIAEoDRIvCgtsZXZlbF9zaW5jZRgGIAEoCzIaLmdvb2dsZS5wcm90b2J1Zi5UaW1lc3RhbXASGQoRdXBncmFkZV93YWl0c19mb3IYByABKAkSLQoMZG91YnRlZF90aW1lGAggASgLMhcuaGFuc2FyZC52MS5Eb3VidGVkVGltZRImCgdjdXRfb2ZmGAwgAygLMhUuaGFuc2FyZC52MS5DdXRPZmZpY2USFgoOZm9yX2xvYWRfdGVzdHMYCSABKAgSIwoHb2ZmaWNlcxgKIAMoCzISLmhhbnNhcmQudjEuT2ZmaWNlEikKB3Jlc2N1ZXMYFCADKAsyGC5oYW5zYXJkLnYxLlJlc2N1ZVN0YXR1cxIWCg5zdHJpY3Rfb2ZmaWNlcxgVIAMoCRIsCgxmYWlsZWRfbGlua3MYFiADKAsyFi5oYW5zYXJkLnYxLkZhaWxlZExpbmsSFAoMc2hhcmRfYWR2aWNlGBcgAygJEikKB2Zvcm1pbmcYGCADKAsyGC5oYW5zYXJkLnYxLkZvcm1pbmdTaGFyZBImCghzdXJ2aXZhbBgZIAEoCzIULmhhbnNhcmQudjEuU3Vydml2YWwikAEKC0RvdWJ0ZWRUaW1lEioKBmNsb2NrcxgBIAEoCzIaLmdvb2dsZS5wcm90b2J1Zi5UaW1lc3RhbXASLAoIYmVsaWV2ZWQYAiABKAsyGi5nb29nbGUucHJvdG9idWYuVGltZXN0YW1wEicKBGxlZnQYAyABKAsyGS5nb29nbGUucHJvdG9idWYuRHVyYXRpb24iggEKCUN1dE9mZmljZRIMCgRzaXRlGAEgASgJEg0KBWFsb25lGAIgASgIEikKBXNpbmNlGAMgASgLMhouZ29vZ2xlLnByb3RvYnVmLlRpbWVzdGFtcBItCgpsZWFzZV9sZWZ0GAQgASgLMhkuZ29vZ2xlLnByb3RvYnVmLkR1cmF0aW9uIjMKD0pvaW5Ob2RlUmVxdWVzdBISCgpyZXF1ZXN0X2lkGAEgASgJEgwKBG5vZGUYAiABKAQiEgoQSm9pbk5vZGVSZXNwb25zZSI7ChdEZWNvbW1pc3Npb25Ob2RlUmVxdWVzdBISCgpyZXF1ZXN0X2lkGAEgASgJEgwKBG5vZGUYAiABKAQiGgoYRGVjb21taXNzaW9uTm9kZVJlc3BvbnNlIksKFVRyYW5zZmVyTGVhZGVyUmVxdWVzdBISCgpyZXF1ZXN0X2lkGAEgASgJEg0KBXNoYXJkGAIgASgJEg8KB3RvX25vZGUYAyABKAQiGAoWVHJhbnNmZXJMZWFkZXJSZXNwb25zZSJbChJNb3ZlUmVwbGljYVJlcXVlc3QSEgoKcmVxdWVzdF9pZBgBIAEoCRINCgVzaGFyZBgCIAEoCRIRCglmcm9tX25vZGUYAyABKAQSDwoHdG9fbm9kZRgEIAEoBCIVChNNb3ZlUmVwbGljYVJlc3BvbnNlIjoKFVJlYmFsYW5jZVNoYXJkUmVxdWVzdBISCgpyZXF1ZXN0X2lkGAEgASgJEg0KBXNoYXJkGAIgASgJIhgKFlJlYmFsYW5jZVNoYXJkUmVzcG9uc2UiVwoQQWRkU2hhcmRzUmVxdWVzdBISCgpyZXF1ZXN0X2lkGAEgASgJEg0KBWNvdW50GAIgASgNEg4KBm9mZmljZRgDIAEoCRIQCghjb25maW5lZBgEIAMoCSITChFBZGRTaGFyZHNSZXNwb25zZSJaChVTZXRTaGFyZFdlaWdodFJlcXVlc3QSEgoKcmVxdWVzdF9pZBgBIAEoCRINCgVzaGFyZBgCIAEoCRITCgZ3ZWlnaHQYAyABKA1IAIgBAUIJCgdfd2VpZ2h0IhgKFlNldFNoYXJkV2VpZ2h0UmVzcG9uc2UiKQoTQ2FuY2VsU2hhcmRzUmVxdWVzdBISCgpyZXF1ZXN0X2lkGAEgASgJIhYKFENhbmNlbFNoYXJkc1Jlc3BvbnNlIk4KD1NldFNoYXJkUmVxdWVzdBISCgpyZXF1ZXN0X2lkGAEgASgJEicKBmNoYW5nZRgCIAEoCzIXLmhhbnNhcmQudjEuU2hhcmRDaGFuZ2UiMAoQU2V0U2hhcmRSZXNwb25zZRIcCgNhY3QYASABKAsyDy5oYW5zYXJkLnYxLkFjdCI3ChNSZW1vdmVPZmZpY2VSZXF1ZXN0EhIKCnJlcXVlc3RfaWQYASABKAkSDAoEc2l0ZRgCIAEoCSI0ChRSZW1vdmVPZmZpY2VSZXNwb25zZRIcCgNhY3QYASABKAsyDy5oYW5zYXJkLnYxLkFjdCKSBgoUUHJldmlld0xheW91dFJlcXVlc3QSMAoJam9pbl9ub2RlGAEgASgLMhsuaGFuc2FyZC52MS5Kb2luTm9kZVJlcXVlc3RIABJAChFkZWNvbW1pc3Npb25fbm9kZRgCIAEoCzIjLmhhbnNhcmQudjEuRGVjb21taXNzaW9uTm9kZVJlcXVlc3RIABI8Cg90cmFuc2Zlcl9sZWFkZXIYAyABKAsyIS5oYW5zYXJkLnYxLlRyYW5zZmVyTGVhZGVyUmVxdWVzdEgAEjYKDG1vdmVfcmVwbGljYRgEIAEoCzIeLmhhbnNhcmQudjEuTW92ZVJlcGxpY2FSZXF1ZXN0SAASPAoPcmViYWxhbmNlX3NoYXJkGAUgASgLMiEuaGFuc2FyZC52MS5SZWJhbGFuY2VTaGFyZFJlcXVlc3RIABIyCgphZGRfc2hhcmRzGAYgASgLMhwuaGFuc2FyZC52MS5BZGRTaGFyZHNSZXF1ZXN0SAASPQoQc2V0X3NoYXJkX3dlaWdodBgHIAEoCzIhLmhhbnNhcmQudjEuU2V0U2hhcmRXZWlnaHRSZXF1ZXN0SAASOAoNY2FuY2VsX3NoYXJkcxgIIAEoCzIfLmhhbnNhcmQudjEuQ2FuY2VsU2hhcmRzUmVxdWVzdEgAEjAKCXNldF9zaGFyZBgJIAEoCzIbLmhhbnNhcmQudjEuU2V0U2hhcmRSZXF1ZXN0SAASMgoKc2V0X29mZmljZRgKIAEoCzIcLmhhbnNhcmQudjEuU2V0T2ZmaWNlUmVxdWVzdEgAEjgKDXJlbW92ZV9vZmZpY2UYCyABKAsyHy5oYW5zYXJkLnYxLlJlbW92ZU9mZmljZVJlcXVlc3RIABI4Cg1yZXNjdWVfb2ZmaWNlGAwgASgLMh8uaGFuc2FyZC52MS5SZXNjdWVPZmZpY2VSZXF1ZXN0SAASQQoSZGVjbGFyZV9zaGFyZF9sb3N0GA0gASgLMiMuaGFuc2FyZC52MS5EZWNsYXJlU2hhcmRMb3N0UmVxdWVzdEgAQggKBmNoYW5nZSJ0ChVQcmV2aWV3TGF5b3V0UmVzcG9uc2USJAoGYmVmb3JlGAEgASgLMhQuaGFuc2FyZC52MS5TdXJ2aXZhbBIjCgVhZnRlchgCIAEoCzIULmhhbnNhcmQudjEuU3Vydml2YWwSEAoId2FybmluZ3MYAyADKAkiagoQU2V0T2ZmaWNlUmVxdWVzdBISCgpyZXF1ZXN0X2lkGAEgASgJEiIKBm9mZmljZRgCIAEoCzISLmhhbnNhcmQudjEuT2ZmaWNlEhMKBnN0cmljdBgDIAEoCEgAiAEBQgkKB19zdHJpY3QiMQoRU2V0T2ZmaWNlUmVzcG9uc2USHAoDYWN0GAEgASgLMg8uaGFuc2FyZC52MS5BY3QiOgoVVXBncmFkZUNsdXN0ZXJSZXF1ZXN0EhIKCnJlcXVlc3RfaWQYASABKAkSDQoFZm9yY2UYAiABKAgiGAoWVXBncmFkZUNsdXN0ZXJSZXNwb25zZSKDAQoSUmV2b2tlVG9rZW5SZXF1ZXN0EhIKCnJlcXVlc3RfaWQYASABKAkSEgoIdG9rZW5faWQYAiABKAlIABIQCgZwZXJzb24YAyABKAlIABIpCgV0b2tlbhgEIAEoCzIYLmhhbnNhcmQudjEuUmV2b2tlZFRva2VuSABCCAoGdGFyZ2V0IkcKDFJldm9rZWRUb2tlbhIKCgJpZBgBIAEoCRIrCgdleHBpcmVzGAIgASgLMhouZ29vZ2xlLnByb3RvYnVmLlRpbWVzdGFtcCIiChNSZXZva2VUb2tlblJlc3BvbnNlEgsKA2FjdBgBIAEoCSJNChNSZXNjdWVPZmZpY2VSZXF1ZXN0EhIKCnJlcXVlc3RfaWQYASABKAkSIgoGcmVzY3VlGAIgASgLMhIuaGFuc2FyZC52MS5SZXNjdWUiNAoUUmVzY3VlT2ZmaWNlUmVzcG9uc2USHAoDYWN0GAEgASgLMg8uaGFuc2FyZC52MS5BY3QiWAoXRGVjbGFyZVNoYXJkTG9zdFJlcXVlc3QSEgoKcmVxdWVzdF9pZBgBIAEoCRIpCgpsb3N0X3NoYXJkGAIgASgLMhUuaGFuc2FyZC52MS5Mb3N0U2hhcmQiOAoYRGVjbGFyZVNoYXJkTG9zdFJlc3BvbnNlEhwKA2FjdBgBIAEoCzIPLmhhbnNhcmQudjEuQWN0In4KDFJlc2N1ZVN0YXR1cxIiCgZyZXNjdWUYASABKAsyEi5oYW5zYXJkLnYxLlJlc2N1ZRIOCgZzaGFyZHMYAiADKAkSEQoJd2FpdHNfZm9yGAMgASgJEicKBGxlZnQYBCABKAsyGS5nb29nbGUucHJvdG9idWYuRHVyYXRpb24iFwoVTWVhc3VyZUNsdXN0ZXJSZXF1ZXN0IkMKFk1lYXN1cmVDbHVzdGVyUmVzcG9uc2USKQoGc2hhcmRzGAEgAygLMhkuaGFuc2FyZC52MS5TaGFyZE1lYXN1cmVzIp4BCg1TaGFyZE1lYXN1cmVzEgwKBG5hbWUYASABKAkSEAoIcmVwbGljYXMYAiABKA0SDwoHZW50cmllcxgDIAEoBBINCgVieXRlcxgEIAEoBBINCgVyb29tcxgFIAEoBBIOCgZwZW9wbGUYBiABKAQSFgoOcmVjZW50X2VudHJpZXMYByABKAQSFgoOcmVjZW50X3NlY29uZHMYCCABKAQiQwoVR2V0Q2hlY2twb2ludHNSZXF1ZXN0EioKBWtub3duGAEgAygLMhsuaGFuc2FyZC52MS5Lbm93bkNoZWNrcG9pbnQiLgoPS25vd25DaGVja3BvaW50Eg0KBXNoYXJkGAEgASgJEgwKBHNpemUYAiABKAQiSwoWR2V0Q2hlY2twb2ludHNSZXNwb25zZRIxCgtjaGVja3BvaW50cxgBIAMoCzIcLmhhbnNhcmQudjEuUmVjb3JkQ2hlY2twb2ludCJ+ChBSZWNvcmRDaGVja3BvaW50Eg0KBXNoYXJkGAEgASgJEgwKBG5vdGUYAiABKAkSEwoLY29uc2lzdGVuY3kYAyADKAwSDgoGdm90ZXJzGAQgAygJEigKBG1hZGUYRiABKAsyGi5nb29nbGUucHJvdG9idWYuVGltZXN0YW1wIi0KE01lYXN1cmVGaWxlc1JlcXVlc3QSFgoOcmVjZW50X3NlY29uZHMYASABKAQiOwoUTWVhc3VyZUZpbGVzUmVzcG9uc2USDQoFYnl0ZXMYASABKAQSFAoMcmVjZW50X2J5dGVzGAIgASgEIhMKEUdldEJhY2tsb2dSZXF1ZXN0IpQBChJHZXRCYWNrbG9nUmVzcG9uc2USJwoEaGVsZBgBIAEoCzIZLmhhbnNhcmQudjEuUmV2aWV3QmFja2xvZxIpCgZwYXNzZWQYAiABKAsyGS5oYW5zYXJkLnYxLlJldmlld0JhY2tsb2cSKgoHd29ya2VycxgDIAMoCzIZLmhhbnNhcmQudjEuV29ya2VyQmFja2xvZyJNCg1SZXZpZXdCYWNrbG9nEhAKCG1lc3NhZ2VzGAEgASgEEioKBm9sZGVzdBgCIAEoCzIaLmdvb2dsZS5wcm90b2J1Zi5UaW1lc3RhbXAiXwoNV29ya2VyQmFja2xvZxIMCgRuYW1lGAEgASgJEhUKDXN0aWxsX3NlY29uZHMYAiABKAQSKQoFbW92ZWQYAyABKAsyGi5nb29nbGUucHJvdG9idWYuVGltZXN0YW1wKpUBCglOb2RlU3RhdGUSGgoWTk9ERV9TVEFURV9VTlNQRUNJRklFRBAAEhYKEk5PREVfU1RBVEVfU1RBTkRCWRABEhUKEU5PREVfU1RBVEVfQUNUSVZFEAISHgoaTk9ERV9TVEFURV9ERUNPTU1JU1NJT05JTkcQAxIdChlOT0RFX1NUQVRFX0RFQ09NTUlTU0lPTkVEEAQy3w4KDkNsdXN0ZXJTZXJ2aWNlEl0KEEdldENsdXN0ZXJTdGF0dXMSIy5oYW5zYXJkLnYxLkdldENsdXN0ZXJTdGF0dXNSZXF1ZXN0GiQuaGFuc2FyZC52MS5HZXRDbHVzdGVyU3RhdHVzUmVzcG9uc2USRQoISm9pbk5vZGUSGy5oYW5zYXJkLnYxLkpvaW5Ob2RlUmVxdWVzdBocLmhhbnNhcmQudjEuSm9pbk5vZGVSZXNwb25zZRJdChBEZWNvbW1pc3Npb25Ob2RlEiMuaGFuc2FyZC52MS5EZWNvbW1pc3Npb25Ob2RlUmVxdWVzdBokLmhhbnNhcmQudjEuRGVjb21taXNzaW9uTm9kZVJlc3BvbnNlElcKDlRyYW5zZmVyTGVhZGVyEiEuaGFuc2FyZC52MS5UcmFuc2ZlckxlYWRlclJlcXVlc3QaIi5oYW5zYXJkLnYxLlRyYW5zZmVyTGVhZGVyUmVzcG9uc2USTgoLTW92ZVJlcGxpY2ESHi5oYW5zYXJkLnYxLk1vdmVSZXBsaWNhUmVxdWVzdBofLmhhbnNhcmQudjEuTW92ZVJlcGxpY2FSZXNwb25zZRJXCg5SZWJhbGFuY2VTaGFyZBIhLmhhbnNhcmQudjEuUmViYWxhbmNlU2hhcmRSZXF1ZXN0GiIuaGFuc2FyZC52MS5SZWJhbGFuY2VTaGFyZFJlc3BvbnNlEkgKCUFkZFNoYXJkcxIcLmhhbnNhcmQudjEuQWRkU2hhcmRzUmVxdWVzdBodLmhhbnNhcmQudjEuQWRkU2hhcmRzUmVzcG9uc2USVwoOU2V0U2hhcmRXZWlnaHQSIS5oYW5zYXJkLnYxLlNldFNoYXJkV2VpZ2h0UmVxdWVzdBoiLmhhbnNhcmQudjEuU2V0U2hhcmRXZWlnaHRSZXNwb25zZRJRCgxDYW5jZWxTaGFyZHMSHy5oYW5zYXJkLnYxLkNhbmNlbFNoYXJkc1JlcXVlc3QaIC5oYW5zYXJkLnYxLkNhbmNlbFNoYXJkc1Jlc3BvbnNlEkUKCFNldFNoYXJkEhsuaGFuc2FyZC52MS5TZXRTaGFyZFJlcXVlc3QaHC5oYW5zYXJkLnYxLlNldFNoYXJkUmVzcG9uc2USUQoMUmVtb3ZlT2ZmaWNlEh8uaGFuc2FyZC52MS5SZW1vdmVPZmZpY2VSZXF1ZXN0GiAuaGFuc2FyZC52MS5SZW1vdmVPZmZpY2VSZXNwb25zZRJUCg1QcmV2aWV3TGF5b3V0EiAuaGFuc2FyZC52MS5QcmV2aWV3TGF5b3V0UmVxdWVzdBohLmhhbnNhcmQudjEuUHJldmlld0xheW91dFJlc3BvbnNlEkgKCVNldE9mZmljZRIcLmhhbnNhcmQudjEuU2V0T2ZmaWNlUmVxdWVzdBodLmhhbnNhcmQudjEuU2V0T2ZmaWNlUmVzcG9uc2USVwoOVXBncmFkZUNsdXN0ZXISIS5oYW5zYXJkLnYxLlVwZ3JhZGVDbHVzdGVyUmVxdWVzdBoiLmhhbnNhcmQudjEuVXBncmFkZUNsdXN0ZXJSZXNwb25zZRJOCgtSZXZva2VUb2tlbhIeLmhhbnNhcmQudjEuUmV2b2tlVG9rZW5SZXF1ZXN0Gh8uaGFuc2FyZC52MS5SZXZva2VUb2tlblJlc3BvbnNlElEKDFJlc2N1ZU9mZmljZRIfLmhhbnNhcmQudjEuUmVzY3VlT2ZmaWNlUmVxdWVzdBogLmhhbnNhcmQudjEuUmVzY3VlT2ZmaWNlUmVzcG9uc2USXQoQRGVjbGFyZVNoYXJkTG9zdBIjLmhhbnNhcmQudjEuRGVjbGFyZVNoYXJkTG9zdFJlcXVlc3QaJC5oYW5zYXJkLnYxLkRlY2xhcmVTaGFyZExvc3RSZXNwb25zZRJpChRMaXN0VW5yZWFjaGVkT2ZmaWNlcxInLmhhbnNhcmQudjEuTGlzdFVucmVhY2hlZE9mZmljZXNSZXF1ZXN0GiguaGFuc2FyZC52MS5MaXN0VW5yZWFjaGVkT2ZmaWNlc1Jlc3BvbnNlElcKDk1lYXN1cmVDbHVzdGVyEiEuaGFuc2FyZC52MS5NZWFzdXJlQ2x1c3RlclJlcXVlc3QaIi5oYW5zYXJkLnYxLk1lYXN1cmVDbHVzdGVyUmVzcG9uc2USVwoOR2V0Q2hlY2twb2ludHMSIS5oYW5zYXJkLnYxLkdldENoZWNrcG9pbnRzUmVxdWVzdBoiLmhhbnNhcmQudjEuR2V0Q2hlY2twb2ludHNSZXNwb25zZRJRCgxNZWFzdXJlRmlsZXMSHy5oYW5zYXJkLnYxLk1lYXN1cmVGaWxlc1JlcXVlc3QaIC5oYW5zYXJkLnYxLk1lYXN1cmVGaWxlc1Jlc3BvbnNlEksKCkdldEJhY2tsb2cSHS5oYW5zYXJkLnYxLkdldEJhY2tsb2dSZXF1ZXN0Gh4uaGFuc2FyZC52MS5HZXRCYWNrbG9nUmVzcG9uc2ViBnByb3RvMw", [file_google_protobuf_duration, file_google_protobuf_timestamp, file_hansard_v1_account, file_hansard_v1_layout, file_hansard_v1_office]);
 
 /**
  * A node.
@@ -478,6 +480,13 @@ export type GetClusterStatusResponse = Message<"hansard.v1.GetClusterStatusRespo
    * @generated from field: repeated hansard.v1.FormingShard forming = 24;
    */
   forming: FormingShard[];
+
+  /**
+   * What the loss of one more node or site would cost, shown only to operators.
+   *
+   * @generated from field: hansard.v1.Survival survival = 25;
+   */
+  survival?: Survival | undefined;
 };
 
 /**
@@ -831,8 +840,7 @@ export type AddShardsRequest = Message<"hansard.v1.AddShardsRequest"> & {
   office: string;
 
   /**
-   * The only sites that may store the shards' content. This cannot be changed later. If empty, the shards are not
-   * confined.
+   * The only sites that may store the shards' content. If empty, the shards are not confined.
    *
    * @generated from field: repeated string confined = 4;
    */
@@ -912,6 +920,301 @@ export const SetShardWeightResponseSchema: GenMessage<SetShardWeightResponse> = 
   messageDesc(file_hansard_v1_cluster, 21);
 
 /**
+ * See CancelShards.
+ *
+ * @generated from message hansard.v1.CancelShardsRequest
+ */
+export type CancelShardsRequest = Message<"hansard.v1.CancelShardsRequest"> & {
+  /**
+   * The idempotency key. Reuse it for every retry.
+   *
+   * @generated from field: string request_id = 1;
+   */
+  requestId: string;
+};
+
+/**
+ * Describes the message hansard.v1.CancelShardsRequest.
+ * Use `create(CancelShardsRequestSchema)` to create a new message.
+ */
+export const CancelShardsRequestSchema: GenMessage<CancelShardsRequest> = /*@__PURE__*/
+  messageDesc(file_hansard_v1_cluster, 22);
+
+/**
+ * See CancelShards.
+ *
+ * @generated from message hansard.v1.CancelShardsResponse
+ */
+export type CancelShardsResponse = Message<"hansard.v1.CancelShardsResponse"> & {
+};
+
+/**
+ * Describes the message hansard.v1.CancelShardsResponse.
+ * Use `create(CancelShardsResponseSchema)` to create a new message.
+ */
+export const CancelShardsResponseSchema: GenMessage<CancelShardsResponse> = /*@__PURE__*/
+  messageDesc(file_hansard_v1_cluster, 23);
+
+/**
+ * See SetShard.
+ *
+ * @generated from message hansard.v1.SetShardRequest
+ */
+export type SetShardRequest = Message<"hansard.v1.SetShardRequest"> & {
+  /**
+   * The idempotency key. Reuse it for every retry.
+   *
+   * @generated from field: string request_id = 1;
+   */
+  requestId: string;
+
+  /**
+   * The requested change.
+   *
+   * @generated from field: hansard.v1.ShardChange change = 2;
+   */
+  change?: ShardChange | undefined;
+};
+
+/**
+ * Describes the message hansard.v1.SetShardRequest.
+ * Use `create(SetShardRequestSchema)` to create a new message.
+ */
+export const SetShardRequestSchema: GenMessage<SetShardRequest> = /*@__PURE__*/
+  messageDesc(file_hansard_v1_cluster, 24);
+
+/**
+ * See SetShard.
+ *
+ * @generated from message hansard.v1.SetShardResponse
+ */
+export type SetShardResponse = Message<"hansard.v1.SetShardResponse"> & {
+  /**
+   * The pending approval request.
+   *
+   * @generated from field: hansard.v1.Act act = 1;
+   */
+  act?: Act | undefined;
+};
+
+/**
+ * Describes the message hansard.v1.SetShardResponse.
+ * Use `create(SetShardResponseSchema)` to create a new message.
+ */
+export const SetShardResponseSchema: GenMessage<SetShardResponse> = /*@__PURE__*/
+  messageDesc(file_hansard_v1_cluster, 25);
+
+/**
+ * See RemoveOffice.
+ *
+ * @generated from message hansard.v1.RemoveOfficeRequest
+ */
+export type RemoveOfficeRequest = Message<"hansard.v1.RemoveOfficeRequest"> & {
+  /**
+   * The idempotency key. Reuse it for every retry.
+   *
+   * @generated from field: string request_id = 1;
+   */
+  requestId: string;
+
+  /**
+   * The office's site.
+   *
+   * @generated from field: string site = 2;
+   */
+  site: string;
+};
+
+/**
+ * Describes the message hansard.v1.RemoveOfficeRequest.
+ * Use `create(RemoveOfficeRequestSchema)` to create a new message.
+ */
+export const RemoveOfficeRequestSchema: GenMessage<RemoveOfficeRequest> = /*@__PURE__*/
+  messageDesc(file_hansard_v1_cluster, 26);
+
+/**
+ * See RemoveOffice.
+ *
+ * @generated from message hansard.v1.RemoveOfficeResponse
+ */
+export type RemoveOfficeResponse = Message<"hansard.v1.RemoveOfficeResponse"> & {
+  /**
+   * The pending approval request.
+   *
+   * @generated from field: hansard.v1.Act act = 1;
+   */
+  act?: Act | undefined;
+};
+
+/**
+ * Describes the message hansard.v1.RemoveOfficeResponse.
+ * Use `create(RemoveOfficeResponseSchema)` to create a new message.
+ */
+export const RemoveOfficeResponseSchema: GenMessage<RemoveOfficeResponse> = /*@__PURE__*/
+  messageDesc(file_hansard_v1_cluster, 27);
+
+/**
+ * See PreviewLayout.
+ *
+ * @generated from message hansard.v1.PreviewLayoutRequest
+ */
+export type PreviewLayoutRequest = Message<"hansard.v1.PreviewLayoutRequest"> & {
+  /**
+   * The request that would make the change. Its `request_id` is ignored. Without one, only the changes that are already
+   * in progress are predicted.
+   *
+   * @generated from oneof hansard.v1.PreviewLayoutRequest.change
+   */
+  change: {
+    /**
+     * See JoinNode.
+     *
+     * @generated from field: hansard.v1.JoinNodeRequest join_node = 1;
+     */
+    value: JoinNodeRequest;
+    case: "joinNode";
+  } | {
+    /**
+     * See DecommissionNode.
+     *
+     * @generated from field: hansard.v1.DecommissionNodeRequest decommission_node = 2;
+     */
+    value: DecommissionNodeRequest;
+    case: "decommissionNode";
+  } | {
+    /**
+     * See TransferLeader.
+     *
+     * @generated from field: hansard.v1.TransferLeaderRequest transfer_leader = 3;
+     */
+    value: TransferLeaderRequest;
+    case: "transferLeader";
+  } | {
+    /**
+     * See MoveReplica.
+     *
+     * @generated from field: hansard.v1.MoveReplicaRequest move_replica = 4;
+     */
+    value: MoveReplicaRequest;
+    case: "moveReplica";
+  } | {
+    /**
+     * See RebalanceShard. An empty `shard` stands for all shards.
+     *
+     * @generated from field: hansard.v1.RebalanceShardRequest rebalance_shard = 5;
+     */
+    value: RebalanceShardRequest;
+    case: "rebalanceShard";
+  } | {
+    /**
+     * See AddShards.
+     *
+     * @generated from field: hansard.v1.AddShardsRequest add_shards = 6;
+     */
+    value: AddShardsRequest;
+    case: "addShards";
+  } | {
+    /**
+     * See SetShardWeight.
+     *
+     * @generated from field: hansard.v1.SetShardWeightRequest set_shard_weight = 7;
+     */
+    value: SetShardWeightRequest;
+    case: "setShardWeight";
+  } | {
+    /**
+     * See CancelShards.
+     *
+     * @generated from field: hansard.v1.CancelShardsRequest cancel_shards = 8;
+     */
+    value: CancelShardsRequest;
+    case: "cancelShards";
+  } | {
+    /**
+     * See SetShard.
+     *
+     * @generated from field: hansard.v1.SetShardRequest set_shard = 9;
+     */
+    value: SetShardRequest;
+    case: "setShard";
+  } | {
+    /**
+     * See SetOffice.
+     *
+     * @generated from field: hansard.v1.SetOfficeRequest set_office = 10;
+     */
+    value: SetOfficeRequest;
+    case: "setOffice";
+  } | {
+    /**
+     * See RemoveOffice.
+     *
+     * @generated from field: hansard.v1.RemoveOfficeRequest remove_office = 11;
+     */
+    value: RemoveOfficeRequest;
+    case: "removeOffice";
+  } | {
+    /**
+     * See RescueOffice.
+     *
+     * @generated from field: hansard.v1.RescueOfficeRequest rescue_office = 12;
+     */
+    value: RescueOfficeRequest;
+    case: "rescueOffice";
+  } | {
+    /**
+     * See DeclareShardLost.
+     *
+     * @generated from field: hansard.v1.DeclareShardLostRequest declare_shard_lost = 13;
+     */
+    value: DeclareShardLostRequest;
+    case: "declareShardLost";
+  } | { case: undefined; value?: undefined };
+};
+
+/**
+ * Describes the message hansard.v1.PreviewLayoutRequest.
+ * Use `create(PreviewLayoutRequestSchema)` to create a new message.
+ */
+export const PreviewLayoutRequestSchema: GenMessage<PreviewLayoutRequest> = /*@__PURE__*/
+  messageDesc(file_hansard_v1_cluster, 28);
+
+/**
+ * See PreviewLayout.
+ *
+ * @generated from message hansard.v1.PreviewLayoutResponse
+ */
+export type PreviewLayoutResponse = Message<"hansard.v1.PreviewLayoutResponse"> & {
+  /**
+   * What the cluster would survive without the change.
+   *
+   * @generated from field: hansard.v1.Survival before = 1;
+   */
+  before?: Survival | undefined;
+
+  /**
+   * What the cluster would survive with the change.
+   *
+   * @generated from field: hansard.v1.Survival after = 2;
+   */
+  after?: Survival | undefined;
+
+  /**
+   * Human-readable descriptions of what the change makes worse, or would have to wait for. Empty if there is nothing.
+   *
+   * @generated from field: repeated string warnings = 3;
+   */
+  warnings: string[];
+};
+
+/**
+ * Describes the message hansard.v1.PreviewLayoutResponse.
+ * Use `create(PreviewLayoutResponseSchema)` to create a new message.
+ */
+export const PreviewLayoutResponseSchema: GenMessage<PreviewLayoutResponse> = /*@__PURE__*/
+  messageDesc(file_hansard_v1_cluster, 29);
+
+/**
  * See SetOffice.
  *
  * @generated from message hansard.v1.SetOfficeRequest
@@ -945,7 +1248,7 @@ export type SetOfficeRequest = Message<"hansard.v1.SetOfficeRequest"> & {
  * Use `create(SetOfficeRequestSchema)` to create a new message.
  */
 export const SetOfficeRequestSchema: GenMessage<SetOfficeRequest> = /*@__PURE__*/
-  messageDesc(file_hansard_v1_cluster, 22);
+  messageDesc(file_hansard_v1_cluster, 30);
 
 /**
  * See SetOffice.
@@ -966,7 +1269,7 @@ export type SetOfficeResponse = Message<"hansard.v1.SetOfficeResponse"> & {
  * Use `create(SetOfficeResponseSchema)` to create a new message.
  */
 export const SetOfficeResponseSchema: GenMessage<SetOfficeResponse> = /*@__PURE__*/
-  messageDesc(file_hansard_v1_cluster, 23);
+  messageDesc(file_hansard_v1_cluster, 31);
 
 /**
  * See UpgradeCluster.
@@ -980,6 +1283,13 @@ export type UpgradeClusterRequest = Message<"hansard.v1.UpgradeClusterRequest"> 
    * @generated from field: string request_id = 1;
    */
   requestId: string;
+
+  /**
+   * Raises the level even if routers or workers of earlier releases are in use. Those workers then stop.
+   *
+   * @generated from field: bool force = 2;
+   */
+  force: boolean;
 };
 
 /**
@@ -987,7 +1297,7 @@ export type UpgradeClusterRequest = Message<"hansard.v1.UpgradeClusterRequest"> 
  * Use `create(UpgradeClusterRequestSchema)` to create a new message.
  */
 export const UpgradeClusterRequestSchema: GenMessage<UpgradeClusterRequest> = /*@__PURE__*/
-  messageDesc(file_hansard_v1_cluster, 24);
+  messageDesc(file_hansard_v1_cluster, 32);
 
 /**
  * See UpgradeCluster.
@@ -1002,7 +1312,7 @@ export type UpgradeClusterResponse = Message<"hansard.v1.UpgradeClusterResponse"
  * Use `create(UpgradeClusterResponseSchema)` to create a new message.
  */
 export const UpgradeClusterResponseSchema: GenMessage<UpgradeClusterResponse> = /*@__PURE__*/
-  messageDesc(file_hansard_v1_cluster, 25);
+  messageDesc(file_hansard_v1_cluster, 33);
 
 /**
  * See RevokeToken.
@@ -1055,7 +1365,7 @@ export type RevokeTokenRequest = Message<"hansard.v1.RevokeTokenRequest"> & {
  * Use `create(RevokeTokenRequestSchema)` to create a new message.
  */
 export const RevokeTokenRequestSchema: GenMessage<RevokeTokenRequest> = /*@__PURE__*/
-  messageDesc(file_hansard_v1_cluster, 26);
+  messageDesc(file_hansard_v1_cluster, 34);
 
 /**
  * A token to revoke.
@@ -1083,7 +1393,7 @@ export type RevokedToken = Message<"hansard.v1.RevokedToken"> & {
  * Use `create(RevokedTokenSchema)` to create a new message.
  */
 export const RevokedTokenSchema: GenMessage<RevokedToken> = /*@__PURE__*/
-  messageDesc(file_hansard_v1_cluster, 27);
+  messageDesc(file_hansard_v1_cluster, 35);
 
 /**
  * See RevokeToken.
@@ -1105,7 +1415,7 @@ export type RevokeTokenResponse = Message<"hansard.v1.RevokeTokenResponse"> & {
  * Use `create(RevokeTokenResponseSchema)` to create a new message.
  */
 export const RevokeTokenResponseSchema: GenMessage<RevokeTokenResponse> = /*@__PURE__*/
-  messageDesc(file_hansard_v1_cluster, 28);
+  messageDesc(file_hansard_v1_cluster, 36);
 
 /**
  * See RescueOffice.
@@ -1133,7 +1443,7 @@ export type RescueOfficeRequest = Message<"hansard.v1.RescueOfficeRequest"> & {
  * Use `create(RescueOfficeRequestSchema)` to create a new message.
  */
 export const RescueOfficeRequestSchema: GenMessage<RescueOfficeRequest> = /*@__PURE__*/
-  messageDesc(file_hansard_v1_cluster, 29);
+  messageDesc(file_hansard_v1_cluster, 37);
 
 /**
  * See RescueOffice.
@@ -1154,7 +1464,56 @@ export type RescueOfficeResponse = Message<"hansard.v1.RescueOfficeResponse"> & 
  * Use `create(RescueOfficeResponseSchema)` to create a new message.
  */
 export const RescueOfficeResponseSchema: GenMessage<RescueOfficeResponse> = /*@__PURE__*/
-  messageDesc(file_hansard_v1_cluster, 30);
+  messageDesc(file_hansard_v1_cluster, 38);
+
+/**
+ * See DeclareShardLost.
+ *
+ * @generated from message hansard.v1.DeclareShardLostRequest
+ */
+export type DeclareShardLostRequest = Message<"hansard.v1.DeclareShardLostRequest"> & {
+  /**
+   * The idempotency key. Reuse it for every retry.
+   *
+   * @generated from field: string request_id = 1;
+   */
+  requestId: string;
+
+  /**
+   * The requested declaration.
+   *
+   * @generated from field: hansard.v1.LostShard lost_shard = 2;
+   */
+  lostShard?: LostShard | undefined;
+};
+
+/**
+ * Describes the message hansard.v1.DeclareShardLostRequest.
+ * Use `create(DeclareShardLostRequestSchema)` to create a new message.
+ */
+export const DeclareShardLostRequestSchema: GenMessage<DeclareShardLostRequest> = /*@__PURE__*/
+  messageDesc(file_hansard_v1_cluster, 39);
+
+/**
+ * See DeclareShardLost.
+ *
+ * @generated from message hansard.v1.DeclareShardLostResponse
+ */
+export type DeclareShardLostResponse = Message<"hansard.v1.DeclareShardLostResponse"> & {
+  /**
+   * The pending approval request.
+   *
+   * @generated from field: hansard.v1.Act act = 1;
+   */
+  act?: Act | undefined;
+};
+
+/**
+ * Describes the message hansard.v1.DeclareShardLostResponse.
+ * Use `create(DeclareShardLostResponseSchema)` to create a new message.
+ */
+export const DeclareShardLostResponseSchema: GenMessage<DeclareShardLostResponse> = /*@__PURE__*/
+  messageDesc(file_hansard_v1_cluster, 40);
 
 /**
  * A forced failover in progress.
@@ -1196,7 +1555,7 @@ export type RescueStatus = Message<"hansard.v1.RescueStatus"> & {
  * Use `create(RescueStatusSchema)` to create a new message.
  */
 export const RescueStatusSchema: GenMessage<RescueStatus> = /*@__PURE__*/
-  messageDesc(file_hansard_v1_cluster, 31);
+  messageDesc(file_hansard_v1_cluster, 41);
 
 /**
  * See MeasureCluster.
@@ -1211,7 +1570,7 @@ export type MeasureClusterRequest = Message<"hansard.v1.MeasureClusterRequest"> 
  * Use `create(MeasureClusterRequestSchema)` to create a new message.
  */
 export const MeasureClusterRequestSchema: GenMessage<MeasureClusterRequest> = /*@__PURE__*/
-  messageDesc(file_hansard_v1_cluster, 32);
+  messageDesc(file_hansard_v1_cluster, 42);
 
 /**
  * See MeasureCluster.
@@ -1232,7 +1591,7 @@ export type MeasureClusterResponse = Message<"hansard.v1.MeasureClusterResponse"
  * Use `create(MeasureClusterResponseSchema)` to create a new message.
  */
 export const MeasureClusterResponseSchema: GenMessage<MeasureClusterResponse> = /*@__PURE__*/
-  messageDesc(file_hansard_v1_cluster, 33);
+  messageDesc(file_hansard_v1_cluster, 43);
 
 /**
  * A shard's size and growth.
@@ -1302,7 +1661,7 @@ export type ShardMeasures = Message<"hansard.v1.ShardMeasures"> & {
  * Use `create(ShardMeasuresSchema)` to create a new message.
  */
 export const ShardMeasuresSchema: GenMessage<ShardMeasures> = /*@__PURE__*/
-  messageDesc(file_hansard_v1_cluster, 34);
+  messageDesc(file_hansard_v1_cluster, 44);
 
 /**
  * See GetCheckpoints.
@@ -1323,7 +1682,7 @@ export type GetCheckpointsRequest = Message<"hansard.v1.GetCheckpointsRequest"> 
  * Use `create(GetCheckpointsRequestSchema)` to create a new message.
  */
 export const GetCheckpointsRequestSchema: GenMessage<GetCheckpointsRequest> = /*@__PURE__*/
-  messageDesc(file_hansard_v1_cluster, 35);
+  messageDesc(file_hansard_v1_cluster, 45);
 
 /**
  * A checkpoint that the caller has stored.
@@ -1351,7 +1710,7 @@ export type KnownCheckpoint = Message<"hansard.v1.KnownCheckpoint"> & {
  * Use `create(KnownCheckpointSchema)` to create a new message.
  */
 export const KnownCheckpointSchema: GenMessage<KnownCheckpoint> = /*@__PURE__*/
-  messageDesc(file_hansard_v1_cluster, 36);
+  messageDesc(file_hansard_v1_cluster, 46);
 
 /**
  * See GetCheckpoints.
@@ -1372,7 +1731,7 @@ export type GetCheckpointsResponse = Message<"hansard.v1.GetCheckpointsResponse"
  * Use `create(GetCheckpointsResponseSchema)` to create a new message.
  */
 export const GetCheckpointsResponseSchema: GenMessage<GetCheckpointsResponse> = /*@__PURE__*/
-  messageDesc(file_hansard_v1_cluster, 37);
+  messageDesc(file_hansard_v1_cluster, 47);
 
 /**
  * A signed checkpoint of a shard's audit log.
@@ -1421,7 +1780,7 @@ export type RecordCheckpoint = Message<"hansard.v1.RecordCheckpoint"> & {
  * Use `create(RecordCheckpointSchema)` to create a new message.
  */
 export const RecordCheckpointSchema: GenMessage<RecordCheckpoint> = /*@__PURE__*/
-  messageDesc(file_hansard_v1_cluster, 38);
+  messageDesc(file_hansard_v1_cluster, 48);
 
 /**
  * See MeasureFiles.
@@ -1442,7 +1801,7 @@ export type MeasureFilesRequest = Message<"hansard.v1.MeasureFilesRequest"> & {
  * Use `create(MeasureFilesRequestSchema)` to create a new message.
  */
 export const MeasureFilesRequestSchema: GenMessage<MeasureFilesRequest> = /*@__PURE__*/
-  messageDesc(file_hansard_v1_cluster, 39);
+  messageDesc(file_hansard_v1_cluster, 49);
 
 /**
  * See MeasureFiles.
@@ -1470,7 +1829,7 @@ export type MeasureFilesResponse = Message<"hansard.v1.MeasureFilesResponse"> & 
  * Use `create(MeasureFilesResponseSchema)` to create a new message.
  */
 export const MeasureFilesResponseSchema: GenMessage<MeasureFilesResponse> = /*@__PURE__*/
-  messageDesc(file_hansard_v1_cluster, 40);
+  messageDesc(file_hansard_v1_cluster, 50);
 
 /**
  * See GetBacklog.
@@ -1485,7 +1844,7 @@ export type GetBacklogRequest = Message<"hansard.v1.GetBacklogRequest"> & {
  * Use `create(GetBacklogRequestSchema)` to create a new message.
  */
 export const GetBacklogRequestSchema: GenMessage<GetBacklogRequest> = /*@__PURE__*/
-  messageDesc(file_hansard_v1_cluster, 41);
+  messageDesc(file_hansard_v1_cluster, 51);
 
 /**
  * See GetBacklog.
@@ -1520,7 +1879,7 @@ export type GetBacklogResponse = Message<"hansard.v1.GetBacklogResponse"> & {
  * Use `create(GetBacklogResponseSchema)` to create a new message.
  */
 export const GetBacklogResponseSchema: GenMessage<GetBacklogResponse> = /*@__PURE__*/
-  messageDesc(file_hansard_v1_cluster, 42);
+  messageDesc(file_hansard_v1_cluster, 52);
 
 /**
  * The size of a review queue.
@@ -1548,7 +1907,7 @@ export type ReviewBacklog = Message<"hansard.v1.ReviewBacklog"> & {
  * Use `create(ReviewBacklogSchema)` to create a new message.
  */
 export const ReviewBacklogSchema: GenMessage<ReviewBacklog> = /*@__PURE__*/
-  messageDesc(file_hansard_v1_cluster, 43);
+  messageDesc(file_hansard_v1_cluster, 53);
 
 /**
  * A worker's progress.
@@ -1583,7 +1942,7 @@ export type WorkerBacklog = Message<"hansard.v1.WorkerBacklog"> & {
  * Use `create(WorkerBacklogSchema)` to create a new message.
  */
 export const WorkerBacklogSchema: GenMessage<WorkerBacklog> = /*@__PURE__*/
-  messageDesc(file_hansard_v1_cluster, 44);
+  messageDesc(file_hansard_v1_cluster, 54);
 
 /**
  * The node's lifecycle state.
@@ -1651,7 +2010,8 @@ export const ClusterService: GenService<{
     output: typeof GetClusterStatusResponseSchema;
   },
   /**
-   * For operators: activates a standby node, so that it receives its share of the shards.
+   * For operators: activates a standby node, so that it receives its share of the shards. From feature level 5, this also
+   * cancels a decommission that has not finished.
    *
    * @generated from rpc hansard.v1.ClusterService.JoinNode
    */
@@ -1724,6 +2084,49 @@ export const ClusterService: GenService<{
     output: typeof SetShardWeightResponseSchema;
   },
   /**
+   * For operators: cancels the addition of all shards that are not open yet. Requires feature level 5.
+   *
+   * @generated from rpc hansard.v1.ClusterService.CancelShards
+   */
+  cancelShards: {
+    methodKind: "unary";
+    input: typeof CancelShardsRequestSchema;
+    output: typeof CancelShardsResponseSchema;
+  },
+  /**
+   * For operators: requests a change to a shard's home office or sites. A second operator must approve. Requires
+   * feature level 5.
+   *
+   * @generated from rpc hansard.v1.ClusterService.SetShard
+   */
+  setShard: {
+    methodKind: "unary";
+    input: typeof SetShardRequestSchema;
+    output: typeof SetShardResponseSchema;
+  },
+  /**
+   * For operators: requests the removal of an office whose nodes are all decommissioned. A second operator must
+   * approve. Requires feature level 5.
+   *
+   * @generated from rpc hansard.v1.ClusterService.RemoveOffice
+   */
+  removeOffice: {
+    methodKind: "unary";
+    input: typeof RemoveOfficeRequestSchema;
+    output: typeof RemoveOfficeResponseSchema;
+  },
+  /**
+   * For operators: predicts what the cluster would survive after a change, once its replicas have moved. Changes
+   * nothing.
+   *
+   * @generated from rpc hansard.v1.ClusterService.PreviewLayout
+   */
+  previewLayout: {
+    methodKind: "unary";
+    input: typeof PreviewLayoutRequestSchema;
+    output: typeof PreviewLayoutResponseSchema;
+  },
+  /**
    * For operators: requests that an office's entire configuration be replaced. A second operator must approve with
    * AccountService.ConfirmAct.
    *
@@ -1766,6 +2169,18 @@ export const ClusterService: GenService<{
     methodKind: "unary";
     input: typeof RescueOfficeRequestSchema;
     output: typeof RescueOfficeResponseSchema;
+  },
+  /**
+   * For operators: requests that a shard without a quorum restart from its best surviving replica, or else empty. Its
+   * lost nodes must be decommissioned or failed over first. A second operator must approve. Requires feature level 5.
+   * WARNING: those nodes can never rejoin, and data stored only on them is lost.
+   *
+   * @generated from rpc hansard.v1.ClusterService.DeclareShardLost
+   */
+  declareShardLost: {
+    methodKind: "unary";
+    input: typeof DeclareShardLostRequestSchema;
+    output: typeof DeclareShardLostResponseSchema;
   },
   /**
    * Lists the offices that do not confirm within 3 seconds that they have all changes to accounts, tokens and policy. Call it after taking

@@ -1,1 +1,0 @@
-import{Ln as e}from"./common-CACaWSde.js";var t=t=>e(t).replace(/(^|[ -])\p{Ll}/gu,e=>e.toUpperCase());export{t};
