@@ -1,5 +1,5 @@
-const CACHE = 'hansard-' + "315809a5537e";
-const FILES = ["/","/icon.svg","/assets/common-Bkp0Padv.js","/assets/common-s7EAg4T9.js","/assets/files-ClDiRWJk.js","/assets/index-rUI49ij0.js","/assets/opening-Cg9Dy3Em.css","/assets/worker-Dyd_4a4t.js"];
+const CACHE = 'hansard-' + "4103869f2e16";
+const FILES = ["/","/icon.svg","/assets/common-IgRMJFni.js","/assets/common-hWMwlbz6.js","/assets/files-B2tUvC1L.js","/assets/index-D4mpkTWg.js","/assets/opening-Cg9Dy3Em.css","/assets/worker-Dyd_4a4t.js"];
 const WORDS = {"de":["/assets/words-de-C200dnKk.js"],"en":["/assets/words-en-DYSA97cC.js"]};
 const PRECACHED = [...FILES, ...(WORDS[location.search.slice(1)] ?? Object.values(WORDS).flat())];
 const TIMEOUT_MS = 4000;

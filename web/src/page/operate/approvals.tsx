@@ -32,7 +32,8 @@ export function ApprovalRequests({ only }: { only?: keyof DeedJson }): VNode | n
 }
 
 /** Describes the change that an approval request asks for. */
-function textOf({ what = {}, askedBy = '', setOffice, setShard, removeOffice, rescue, importManifest }: ActJson): string {
+function textOf(act: ActJson): string {
+  const { what = {}, askedBy = '', setOffice, setShard, removeOffice, lostShard, rescue, importManifest } = act;
   const name = (id = ''): string => nameOf(personOf(id).value);
   const requester = name(askedBy);
   const { setOperator, setOfficer, giveScope, liftHold, keepLess, putUpBook, resetPassword, endTokens } = what;
@@ -64,6 +65,10 @@ function textOf({ what = {}, askedBy = '', setOffice, setShard, removeOffice, re
   if (what.believeTime) return t('act-believe-time', { who: requester });
   if (importManifest) return t('act-import', { who: requester, source: importManifest.source ?? '' });
   if (rescue) return t('act-rescue', { who: requester, site: rescue.office ?? '', gone: rescue.gone ? 'yes' : 'no' });
+  if (lostShard) {
+    const { shard = '', unconfine } = lostShard;
+    return t('act-shard-lost', { who: requester, shard, unconfine: unconfine ? 'yes' : 'no' });
+  }
   if (removeOffice) return t('act-remove-office', { who: requester, site: removeOffice });
   if (setShard) {
     const { shard = '', home, addSite, removeSite, spread, unconfine } = setShard;

@@ -118,6 +118,10 @@ act-shard-spread = { $who } möchte den Heimatstandort von Shard { $shard } aufh
 act-shard-add-site = { $who } möchte erlauben, den standortgebundenen Shard { $shard } auch in { $site } zu speichern.
 act-shard-remove-site = { $who } möchte den standortgebundenen Shard { $shard } nicht mehr in { $site } speichern.
 act-shard-unconfine = { $who } möchte erlauben, den standortgebundenen Shard { $shard } an allen Standorten zu speichern. Das lässt sich nicht rückgängig machen.
+act-shard-lost = { $who } möchte Shard { $shard } für verloren erklären. Ist kein Replikat erhalten, startet er ohne seine Räume und sein Audit-Log neu. { $unconfine ->
+    [yes] Haben seine Standorte keinen Knoten mehr, darf er danach an jedem Standort gespeichert werden.
+   *[no] Seine Standorte ändern sich nicht.
+  }
 act-set-office = { $who } möchte den Standort { $site } konfigurieren. Eigene Shards: { $shards }, mit je { $voters } stimmberechtigten Replikaten vor Ort. Isoliert arbeitet der Standort { $alone } Std. weiter und erlaubt { $signIn } Std. lang Anmeldungen. { $beyond ->
     [yes] Nachrichten werden bestätigt, sobald sie ein externes Replikat erreicht haben.
    *[no] Nachrichten werden bestätigt, ohne auf ein externes Replikat zu warten.

@@ -118,6 +118,10 @@ act-shard-spread = { $who } wants to remove the home office of shard { $shard }.
 act-shard-add-site = { $who } wants to allow the confined shard { $shard } to be stored in { $site } too.
 act-shard-remove-site = { $who } wants to stop storing the confined shard { $shard } in { $site }.
 act-shard-unconfine = { $who } wants to allow the confined shard { $shard } to be stored at all sites. This cannot be undone.
+act-shard-lost = { $who } wants to declare shard { $shard } lost. If no replica survives, it restarts without its rooms and its audit log. { $unconfine ->
+    [yes] If its sites have no node, it may then be stored at any site.
+   *[no] Its sites do not change.
+  }
 act-set-office = { $who } wants to configure the { $site } office. Home shards: { $shards }, each with { $voters } voters in the office. When isolated, the office keeps working for { $alone } h and allows sign-in for { $signIn } h. { $beyond ->
     [yes] Messages are acknowledged once they reach an off-site replica.
    *[no] Messages are acknowledged without waiting for an off-site replica.

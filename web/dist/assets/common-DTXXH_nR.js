@@ -1,0 +1,1 @@
+import{Ln as e}from"./common-hWMwlbz6.js";var t=t=>e(t).replace(/(^|[ -])\p{Ll}/gu,e=>e.toUpperCase());export{t};
