@@ -72,6 +72,8 @@ class Company(Watch):
         self.folder = pathlib.Path(cleanup.enter_context(tempfile.TemporaryDirectory(prefix="hansard-alerts")))
         self.offices = Offices(programs.hansard, self.folder, nodes, [ROUTER])
         self.process = self.offices.processes
+        if len(nodes) == 1:
+            self.ignored.add("RedundancyLow")
         for node in nodes:
             self.process[node].settings["shards"] = "2"
 
@@ -184,6 +186,19 @@ def growth(company: Company) -> None:
     company.expect("three nodes share two shards", "TooFewShards")
     company.offices.run("cluster", "shards", "add", "1")
     company.expect_silence("each node has a shard to lead")
+    company.process["denver"].kill()
+    company.offices.run("cluster", "shards", "add", "1", "--no-wait")
+    forming = 'ALERTS{alertname="HansardShardsForming",alertstate="firing"}'
+    wait("a shard cannot get its third voter", lambda: company.query(forming))
+    company.seen.add("ShardsForming")
+    company.offices.run("cluster", "shards", "cancel")
+    wait("the addition is cancelled", lambda: not company.query(forming))
+
+
+def redundancy(company: Company) -> None:
+    company.ignored.remove("RedundancyLow")
+    company.start()
+    company.expect("each shard has one replica", "RedundancyLow")
 
 
 def feed(company: Company) -> None:
@@ -355,7 +370,7 @@ def disk(company: Company) -> None:
     mount_point = company.folder / "boston"
     subprocess.run(["mount", "-t", "tmpfs", "-o", "size=1500m", "tmpfs", mount_point], check=True)
     company.cleanup.callback(subprocess.run, ["umount", mount_point], check=True)
-    company.ignored.clear()
+    company.ignored = {"RedundancyLow"}
     company.start()
     company.keep_sending(company.offices.create_room("talk"), 0.2)
     company.expect_silence("the disk has plenty of space")
@@ -372,7 +387,7 @@ def disk(company: Company) -> None:
 
 STEPS = {
     step.__name__: step
-    for step in (replicas, growth, feed, neighbours, backups, webhooks, pushes, releases, clocks, disk)
+    for step in (replicas, growth, redundancy, feed, neighbours, backups, webhooks, pushes, releases, clocks, disk)
 }
 
 

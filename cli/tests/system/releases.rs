@@ -168,16 +168,18 @@ async fn rolling_upgrade_can_be_rolled_back_until_the_level_rises() {
     let use_next_level = async || match level {
         1 => operator.react(&room, seq, "🎉", false).await.map(drop),
         2 => operator.rebalance_shard("0").await.map(drop),
-        3 | 4 => {
+        3 => {
             let lease = Some(prost_types::Duration { seconds: 3_600, nanos: 0 });
             let office = hansard_client::v1::Office { site: "boston".into(), alone: lease, ..Default::default() };
             operator.set_office_with(office, Some(true)).await.map(drop)
         }
+        4 => {
+            let change = Some(hansard_client::v1::shard_change::Change::Spread(true));
+            operator.set_shard(hansard_client::v1::ShardChange { shard: "0".into(), change }).await.map(drop)
+        }
         _ => panic!("no release has level {level}"),
     };
-    if level < 4 {
-        assert_eq!(use_next_level().await.expect_err("the level has not risen yet").reason(), Some("LEVEL_TOO_LOW"));
-    }
+    assert_eq!(use_next_level().await.expect_err("the level has not risen yet").reason(), Some("LEVEL_TOO_LOW"));
 
     mixed.raise_level("alice").await;
     let status = mixed.status().await;

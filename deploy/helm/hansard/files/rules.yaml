@@ -73,6 +73,26 @@ spec:
             description: >-
               Acknowledgements and leader changes may be slow. Check the node's CPU and disk, unless it is catching up
               after a restart.
+        - alert: HansardRedundancyLow
+          expr: max(hansard_node_degraded_shards) > 0
+          for: 15m
+          labels: {severity: ticket}
+          annotations:
+            runbook_url: https://docs.example.com/hansard/runbook/HansardRedundancyLow.md
+            summary: The layout of {{ $value }} shards survives less than intended.
+            description: >-
+              The loss of one node or site would stop these shards, or destroy their data. `hansard cluster status` says
+              which.
+        - alert: HansardShardsForming
+          expr: max(hansard_node_forming_shards) > 0
+          for: 15m
+          labels: {severity: ticket}
+          annotations:
+            runbook_url: https://docs.example.com/hansard/runbook/HansardShardsForming.md
+            summary: Added shards have not opened for 15 minutes.
+            description: >-
+              If they are confined, their sites may be unable to create rooms. `hansard cluster status` says what they
+              wait for.
         - alert: HansardTooFewShards
           expr: max(hansard_node_surplus_nodes) > 0 or max(hansard_node_full_shards) > 0
           for: 1h
