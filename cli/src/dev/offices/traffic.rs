@@ -6,7 +6,8 @@ use std::time::Duration;
 use anyhow::{Context, Result, anyhow, bail};
 use futures_util::future::try_join_all;
 use hansard_client::v1::Event;
-use hansard_client::{Client, RequestId};
+use hansard_client::{Client, ClientError, RequestId};
+use hansard_proto::reason::OFFICE_ALONE;
 use tokio::sync::watch;
 use tokio::task::JoinSet;
 use tokio::time::{Instant, sleep, timeout};
@@ -131,7 +132,7 @@ impl DemoTraffic {
             let transcripts = self.tasks.join_all().await;
             try_join_all(transcripts.iter().map(|transcript| transcript.sender.client.settled())).await?;
             let rooms =
-                try_join_all(transcripts.iter().map(|transcript| read_from_other_side(setup, &transcript.sender)))
+                try_join_all(transcripts.iter().map(|transcript| read_once_reconnected(setup, &transcript.sender)))
                     .await?;
             anyhow::Ok((transcripts, rooms))
         };
@@ -158,6 +159,18 @@ impl DemoTraffic {
             bail!("{report}");
         }
         Ok(report)
+    }
+}
+
+/// Acks can become final before the office's router has noticed that its isolation is over.
+async fn read_once_reconnected(setup: &DemoSetup, sender: &DemoSender) -> Result<Vec<Event>> {
+    loop {
+        match read_from_other_side(setup, sender).await {
+            Err(error) if error.downcast_ref().and_then(ClientError::reason) == Some(OFFICE_ALONE) => {
+                sleep(POLL_INTERVAL).await
+            }
+            read => return read,
+        }
     }
 }
 
