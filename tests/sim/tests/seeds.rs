@@ -1,5 +1,4 @@
-//! Fixed seeds that every commit must pass. `tests/suites.toml` says which run in `make test` and which in `make
-//! faults`.
+//! Fixed seeds. `tests/suites.toml` says which run in `make test`, in `make faults` and nightly.
 
 use std::process::{Command, Stdio};
 
