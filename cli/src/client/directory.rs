@@ -2,9 +2,9 @@
 
 use anyhow::Result;
 use chrono::Utc;
-use chrono_tz::Tz;
 use clap::Args;
 use hansard_client::v1::Person;
+use hansard_record::time_zone::TimeZone;
 
 use crate::connect::ConnectArgs;
 use crate::output::{Output, render};
@@ -36,11 +36,14 @@ pub(super) fn show(output: Output, people: Vec<Person>) -> Result<()> {
         return people.iter().try_for_each(render::message);
     }
     let rows = people.into_iter().map(|person| {
-        let time =
-            person.time_zone.parse().map(|zone: Tz| Utc::now().with_timezone(&zone).format("%a %H:%M").to_string());
+        let time = match TimeZone::find(&person.time_zone) {
+            Some(zone) => zone.local(Utc::now()).format("%a %H:%M").to_string(),
+            None if person.time_zone.is_empty() => String::new(),
+            None => format!("unknown zone {}", person.time_zone),
+        };
         let user_name = if person.user_name.is_empty() { person.subject } else { person.user_name };
         let status = person.status.map(|it| format!("{} {}", it.emoji, it.text)).unwrap_or_default();
-        vec![user_name, person.name, person.title, person.department, person.office, time.unwrap_or_default(), status]
+        vec![user_name, person.name, person.title, person.department, person.office, time, status]
     });
     render::table(&["person", "name", "title", "department", "office", "local time", "status"], rows)
 }

@@ -2,10 +2,10 @@
 
 use anyhow::{Context, Result};
 use chrono::{DateTime, Datelike, Utc, Weekday};
-use chrono_tz::Tz;
 use clap::{Args, Subcommand};
 use hansard_client::Client;
 use hansard_client::v1::RoomFilter;
+use hansard_record::time_zone::TimeZone;
 use prost_types::Timestamp;
 
 use super::rooms::show_commit;
@@ -37,20 +37,21 @@ impl SendAtArgs {
     pub(super) async fn time(&self, client: &Client) -> Result<Option<Timestamp>> {
         let Some(name) = &self.morning_of else { return Ok(self.at) };
         let people = client.get_people(&[person_id(client, name).await?]).await?;
-        let Some(zone) = people.first().and_then(|person| person.time_zone.parse::<Tz>().ok()) else {
+        let Some(zone) = people.first().and_then(|person| TimeZone::find(&person.time_zone)) else {
             return Err(Failure::usage(format!("the time zone of {name} is unknown; specify a time with --at")).into());
         };
-        let morning = next_morning(Utc::now().with_timezone(&zone))
-            .context("cannot compute the next morning; check this machine's clock")?;
+        let morning =
+            next_morning(Utc::now(), &zone).context("cannot compute the next morning; check this machine's clock")?;
         Ok(Some(Timestamp { seconds: morning.timestamp(), nanos: 0 }))
     }
 }
 
-fn next_morning(now: DateTime<Tz>) -> Option<DateTime<Tz>> {
-    now.date_naive()
+fn next_morning(now: DateTime<Utc>, zone: &TimeZone) -> Option<DateTime<Utc>> {
+    zone.local(now)
+        .date()
         .iter_days()
         .filter(|day| !matches!(day.weekday(), Weekday::Sat | Weekday::Sun))
-        .filter_map(|day| day.and_hms_opt(MORNING_HOUR, 0, 0)?.and_local_timezone(now.timezone()).earliest())
+        .filter_map(|day| zone.instant(day.and_hms_opt(MORNING_HOUR, 0, 0)?))
         .find(|morning| *morning > now)
 }
 
@@ -125,12 +126,11 @@ mod tests {
 
     #[test]
     fn next_morning_is_on_next_weekday_in_recipient_time_zone() {
-        let morning = |now: &str, zone: Tz| {
-            next_morning(DateTime::parse_from_rfc3339(now).unwrap().with_timezone(&zone)).unwrap().to_rfc3339()
-        };
-        assert_eq!(morning("2026-03-02T22:00:00Z", Tz::Asia__Kolkata), "2026-03-03T09:00:00+05:30");
-        assert_eq!(morning("2026-03-03T03:30:00Z", Tz::Asia__Kolkata), "2026-03-04T09:00:00+05:30");
+        let time = |text: &str| text.parse::<DateTime<Utc>>().unwrap();
+        let morning = |now, zone| next_morning(time(now), &TimeZone::find(zone).unwrap()).unwrap();
+        assert_eq!(morning("2026-03-02T22:00:00Z", "Asia/Kolkata"), time("2026-03-03T09:00:00+05:30"));
+        assert_eq!(morning("2026-03-03T03:30:00Z", "Asia/Kolkata"), time("2026-03-04T09:00:00+05:30"));
         // Daylight saving time starts on this weekend.
-        assert_eq!(morning("2026-03-06T17:00:00-07:00", Tz::America__Denver), "2026-03-09T09:00:00-06:00");
+        assert_eq!(morning("2026-03-06T17:00:00-07:00", "America/Denver"), time("2026-03-09T09:00:00-06:00"));
     }
 }

@@ -21,6 +21,7 @@ mod relays;
 mod run;
 mod searches;
 mod shards;
+pub mod time_zone;
 mod tree;
 
 pub use backup::{ConsistentPoint, ShardLog, ShardPosition, ShardRows};

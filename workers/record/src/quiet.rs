@@ -1,14 +1,14 @@
 //! Evaluates a user's quiet hours, for the workers that notify users.
 
 use chrono::{DateTime, NaiveDateTime, Timelike};
-use chrono_tz::Tz;
+
+use crate::time_zone::TimeZone;
 
 const MINUTES_PER_DAY: u32 = 24 * 60;
 
-/// Returns the time in the IANA time zone `zone`, or in UTC if the zone is unknown.
+/// Returns the time in the IANA time zone `zone`. See [`TimeZone::find_or_warn`] for unknown zones.
 pub fn local_time(zone: &str, now_us: i64) -> NaiveDateTime {
-    let now = DateTime::from_timestamp_micros(now_us).unwrap_or_default();
-    now.with_timezone(&zone.parse().unwrap_or(Tz::UTC)).naive_local()
+    TimeZone::find_or_warn(zone).local(DateTime::from_timestamp_micros(now_us).unwrap_or_default())
 }
 
 /// Returns the number of whole minutes since midnight.

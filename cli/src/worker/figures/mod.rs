@@ -8,13 +8,13 @@ use std::collections::HashMap;
 use anyhow::Result;
 use aws_lc_rs::rand;
 use chrono::{DateTime, Months, NaiveDate, Timelike, Utc};
-use chrono_tz::Tz;
 use clap::Args;
 use hansard_domain::meta::compliance::policy::Zone;
 use hansard_domain::meta::identity::{Attribute, Attributes};
 use hansard_domain::read::RecordEntry;
 use hansard_domain::{Content, Kind, PersonId, RoomId, ShardId, Visibility};
 use hansard_export::people::Directory;
+use hansard_record::quiet::local_time;
 use hansard_record::{ExportNote, Record};
 
 use self::parts::{DIMENSIONS, WriterCount, parts};
@@ -90,9 +90,7 @@ impl MonthTally<'_> {
         if account.has(Attribute::Bot) || room == RoomId::of_profile(header.actor) || by_program() {
             return;
         }
-        let zone: Tz = account.text(Attribute::TimeZone).parse().unwrap_or(Tz::UTC);
-        let hour =
-            DateTime::<Utc>::from_timestamp_micros(header.time_us).map_or(0, |at| at.with_timezone(&zone).hour());
+        let hour = local_time(account.text(Attribute::TimeZone), header.time_us).hour();
         *self.messages.entry((writer, self.conversation_type(room, header.actor, account), hour)).or_default() += 1;
     }
 
