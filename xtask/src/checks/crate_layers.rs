@@ -54,8 +54,8 @@ const LAYERS: [(&str, &[&str]); 35] = [
     ("push", &["domain", "egress", "proto", "record", "runtime"]),
     ("webhooks", &["domain", "egress", "proto", "record", "runtime"]),
     ("scan", &["antivirus", "domain", "files", "record", "runtime"]),
-    ("search", &["domain", "proto", "record", "runtime"]),
-    ("loadtest", &["client", "domain", "proto"]),
+    ("search", &["domain", "os", "proto", "record", "runtime"]),
+    ("loadtest", &["client", "domain", "proto", "text"]),
     (
         "cli",
         &[

@@ -49,12 +49,12 @@ impl Source {
             Err(_) => {
                 let unreadable = || format!("cannot read the scenario {name}");
                 let file = std::fs::File::open(path).with_context(unreadable)?;
-                let text =
-                    std::io::read_to_string(std::io::Read::take(file, MAX_FILE_BYTES + 1)).with_context(unreadable)?;
-                if text.len() as u64 > MAX_FILE_BYTES {
+                let mut bounded = std::io::Read::take(file, MAX_FILE_BYTES + 1);
+                let text = hansard_text::read_from(&mut bounded);
+                if bounded.limit() == 0 {
                     bail!("the scenario file {name} exceeds the limit of {MAX_FILE_BYTES} bytes");
                 }
-                text
+                text.with_context(unreadable)?
             }
         };
         let name = path.file_stem().unwrap_or_default().to_string_lossy().into_owned();

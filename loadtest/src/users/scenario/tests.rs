@@ -70,3 +70,20 @@ fn built_in_scenarios_have_latency_thresholds() {
         }
     }
 }
+
+#[test]
+fn scenario_file_is_read_in_any_common_encoding() {
+    let (text, file) = (Source::find("office-day").unwrap().text, tempfile::NamedTempFile::new().unwrap());
+    let marked = format!("\u{feff}{text}");
+    let utf16 = |bytes: fn(u16) -> [u8; 2]| marked.encode_utf16().flat_map(bytes).collect::<Vec<u8>>();
+    let find = |bytes: Vec<u8>| {
+        std::fs::write(&file, bytes).unwrap();
+        Source::find(file.path().to_str().unwrap())
+    };
+    for bytes in
+        [utf16(u16::to_le_bytes), utf16(u16::to_be_bytes), marked.clone().into(), text.replace('\n', "\r").into()]
+    {
+        assert_eq!(find(bytes).unwrap().text, text);
+    }
+    assert!(find(utf16(u16::to_le_bytes).repeat(1_000)).unwrap_err().to_string().contains("exceeds the limit"));
+}
