@@ -3,7 +3,6 @@
 
 use std::fs::File;
 use std::io;
-use std::os::fd::AsRawFd;
 use std::path::PathBuf;
 use std::time::Duration;
 
@@ -58,12 +57,9 @@ pub(super) enum ControlCommand {
     Status(oneshot::Sender<Vec<ChildStatus>>),
 }
 
-/// Returns the open directory and a short socket path that goes through its file descriptor, because a socket path is
-/// limited to 107 bytes.
+/// Returns the socket's path, which is valid while the returned directory is open.
 fn socket(layout: &Layout) -> io::Result<(File, PathBuf)> {
-    let directory = File::open(layout.dev())?;
-    let path = PathBuf::from(format!("/proc/self/fd/{}/control.sock", directory.as_raw_fd()));
-    Ok((directory, path))
+    hansard_os::socket::short_path(&layout.dev(), "control.sock")
 }
 
 /// Listens on the control socket, and returns the channel that receives its requests. The directory's permissions

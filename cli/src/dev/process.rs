@@ -33,8 +33,7 @@ pub(super) fn spawn(layout: &Layout, server: &Server, rejoin: Option<u64>) -> Re
         .append(true)
         .open(&path)
         .with_context(|| format!("cannot write {}", path.display()))?;
-    // Run the same binary as this process, even if a build has since replaced the file.
-    let mut command = Command::new("/proc/self/exe");
+    let mut command = Command::new(hansard_os::process::own_program()?);
     command
         .arg0("hansard")
         .arg(server.role.to_string())
@@ -75,10 +74,6 @@ fn signal(pid: u32, signal: Signal) {
     let pid = i32::try_from(pid).ok().and_then(Pid::from_raw);
     // This fails only if the process has already exited, which is what the signal was for.
     let _ = pid.map(|pid| kill_process(pid, signal));
-}
-
-pub(super) fn exists(pid: u32) -> bool {
-    std::path::Path::new(&format!("/proc/{pid}")).exists()
 }
 
 pub(super) fn describe(status: ExitStatus) -> String {

@@ -374,9 +374,7 @@ async fn wait_for_leftovers(layout: &Layout) -> Result<()> {
 /// Returns whether the process was started with the settings file `config`, rather than being an unrelated process that
 /// reused the pid.
 fn is_ours(pid: u32, config: &Path) -> bool {
-    let arguments = std::fs::read(format!("/proc/{pid}/cmdline")).unwrap_or_default();
-    let config = config.as_os_str().as_encoded_bytes();
-    pid != 0 && arguments.split(|byte| *byte == 0).any(|argument| argument == config)
+    hansard_os::process::has_argument(pid, config.as_os_str())
 }
 
 #[cfg(test)]

@@ -243,7 +243,7 @@ impl Supervisor {
                     let _ = reply.send(Ok(format!("{name} is running (pid {pid})")));
                     return;
                 }
-                if !process::exists(pid) {
+                if !hansard_os::process::exists(pid) {
                     let log_tail = process::last_lines(&layout, &name, 8);
                     let _ = reply.send(Err(format!("{name} exited again; its last log lines are:\n{log_tail}")));
                     return;
@@ -318,7 +318,7 @@ impl Supervisor {
 }
 
 async fn wait_for_exits(pids: &[u32]) {
-    while pids.iter().any(|pid| process::exists(*pid)) {
+    while pids.iter().any(|pid| hansard_os::process::exists(*pid)) {
         tokio::time::sleep(ready::POLL_INTERVAL).await;
     }
 }

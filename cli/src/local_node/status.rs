@@ -24,18 +24,9 @@ const SOCKET: &str = "status.sock";
 /// How long either side waits for the other.
 const SOCKET_TIMEOUT: Duration = Duration::from_secs(5);
 
-/// Returns the abstract socket address of the node that uses this data directory. An abstract socket has no file, which
-/// a killed node would leave behind and which would disturb programs that copy the directory.
-#[cfg(target_os = "linux")]
+/// Returns the socket address of the node that uses this data directory.
 fn address(data: &Path) -> io::Result<SocketAddr> {
-    use std::os::linux::net::SocketAddrExt;
-    let directory = fs::metadata(data)?;
-    SocketAddr::from_abstract_name(format!("hansard/{:x}/{:x}", directory.dev(), directory.ino()))
-}
-
-#[cfg(not(target_os = "linux"))]
-fn address(data: &Path) -> io::Result<SocketAddr> {
-    SocketAddr::from_pathname(data.join(SOCKET))
+    hansard_os::socket::address_of(data, SOCKET)
 }
 
 /// Returns whether the peer is root, this process's user, or the owner of the directory.

@@ -1,6 +1,5 @@
-//! Operating system helpers: descriptor limits, page sizes, atomic file writes, and detection of the parent's exit.
+//! Operating system helpers: descriptor limits, atomic file writes, and detection of the parent's exit.
 
 pub(crate) mod descriptors;
 pub(crate) mod files;
-pub(crate) mod memory;
 pub(crate) mod parent;

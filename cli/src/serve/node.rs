@@ -18,7 +18,7 @@ use tokio::task::JoinHandle;
 use super::node_commands::{self, NodeCommand};
 use crate::exit::Exit;
 use crate::local_node::{requests, status};
-use crate::os::{descriptors, memory, parent};
+use crate::os::{descriptors, parent};
 use crate::settings;
 use crate::settings::node::{NodeSettings, config};
 use crate::settings::table::Flags;
@@ -87,7 +87,7 @@ pub(crate) async fn run(args: NodeArgs) -> Result<Exit> {
     }
     let _telemetry = telemetry::init(&telemetry, "hansard-node", &config.name)?;
     panics::abort_on_panic();
-    memory::use_small_pages();
+    hansard_os::memory::use_small_pages();
     let (name, data) = (config.name.clone(), config.data.clone());
     let (version, descriptors) = (env!("CARGO_PKG_VERSION"), descriptors::raise());
     let settings = settings::log_line(&settings)?;

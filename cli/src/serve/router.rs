@@ -11,7 +11,7 @@ use hansard_runtime::telemetry::{self, TelemetryConfig};
 use hansard_runtime::{OsEntropy, SystemClock, panics, stop_signal};
 
 use crate::exit::Exit;
-use crate::os::{descriptors, memory, parent};
+use crate::os::{descriptors, parent};
 use crate::settings;
 use crate::settings::router::{RouterSettings, config};
 use crate::settings::table::Flags;
@@ -53,7 +53,7 @@ pub(crate) async fn run(args: RouterArgs) -> Result<Exit> {
     }
     let _telemetry = telemetry::init(&telemetry, "hansard-router", &config.name)?;
     panics::abort_on_panic();
-    memory::use_small_pages();
+    hansard_os::memory::use_small_pages();
     let name = config.name.clone();
     let (version, descriptors) = (env!("CARGO_PKG_VERSION"), descriptors::raise());
     let settings = settings::log_line(&settings)?;

@@ -116,7 +116,7 @@ pub(crate) fn own_name(given: &mut Option<String>) -> Result<String> {
     let own = given
         .take()
         .or_else(|| std::env::var("HOSTNAME").ok())
-        .or_else(|| std::fs::read_to_string("/proc/sys/kernel/hostname").ok().map(|name| name.trim().to_owned()))
+        .or_else(|| Some(hansard_os::host_name()))
         .filter(|name| !name.is_empty());
     given.clone_from(&own);
     own.context("bad configuration: cannot determine the host name; set a name with --name")

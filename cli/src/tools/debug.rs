@@ -62,7 +62,7 @@ pub(crate) async fn run(DebugCommand::Bundle(args): DebugCommand) -> Result<Exit
     let bundle = json!({
         "release": env!("CARGO_PKG_VERSION"),
         "made": chrono::Utc::now().to_rfc3339(),
-        "machine": std::fs::read_to_string("/proc/version").unwrap_or_default().trim(),
+        "machine": hansard_os::description(),
         "cluster": value_or_error(cluster(&args.connect).await),
         "nodes": nodes,
         "metrics": metrics,

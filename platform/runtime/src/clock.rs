@@ -7,8 +7,6 @@
 use std::sync::atomic::{AtomicI64, Ordering};
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
-use rustix::time::{ClockId, clock_gettime};
-
 /// A machine's wall clock and uptime clock.
 pub trait Clock: Send + Sync + 'static {
     /// Returns the wall-clock time in Unix microseconds. It can step backwards, so callers must enforce any ordering
@@ -58,8 +56,7 @@ impl Clock for SystemClock {
     }
 
     fn uptime_us(&self) -> i64 {
-        let since = clock_gettime(ClockId::Boottime);
-        since.tv_sec * 1_000_000 + since.tv_nsec / 1_000
+        hansard_os::clock::uptime_us()
     }
 }
 

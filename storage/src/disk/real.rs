@@ -9,6 +9,8 @@ use std::time::{Duration, Instant};
 
 use bytes::{Bytes, BytesMut};
 
+use hansard_os::files::cache_by_page;
+
 use super::private::{create_private_dir, file_mode};
 use super::{Disk, DiskFile, DiskLock, zeros};
 
@@ -100,16 +102,6 @@ struct RealLock {
 }
 
 impl DiskLock for RealLock {}
-
-/// Evicts a file from the page cache, and makes the kernel cache it in single pages from now on.
-///
-/// Data that was zeroed or read sequentially is cached in folios of up to several megabytes. A write of a few kilobytes
-/// would then dirty, and be charged for, an entire folio: a thousand times its size, as measured on Linux 6.18.
-fn cache_by_page(file: &File) -> io::Result<()> {
-    use rustix::fs::{Advice, fadvise};
-    fadvise(file, 0, None, Advice::DontNeed)?;
-    Ok(fadvise(file, 0, None, Advice::Random)?)
-}
 
 impl Disk for RealDisk {
     fn lock(&self, name: &str) -> io::Result<Option<Box<dyn DiskLock>>> {

@@ -6,8 +6,7 @@ use std::io;
 use std::os::unix::fs::FileExt;
 use std::time::{Duration, Instant};
 
-use memmap2::{Advice, MmapMut};
-use rustix::fs::{OFlags, fcntl_getfl, fcntl_setfl};
+use hansard_os::files::set_direct;
 
 /// Zeros are written and synced in pieces of this many bytes, so that other syncs on the device are not held up.
 const PIECE: usize = 1 << 20;
@@ -18,20 +17,17 @@ const HUGE_PAGE: usize = 2 << 20;
 /// Writes and syncs `len` zeros from the start of the file. After each piece, calls `throttle` with the time it took.
 pub(super) fn fill(file: &File, len: u64, throttle: &dyn Fn(Duration)) -> io::Result<()> {
     // Map twice the size, so that the mapping contains an aligned huge page. It is never written, so it uses no memory.
-    let memory = MmapMut::map_anon(2 * HUGE_PAGE)?;
-    // If huge pages are unavailable, normal pages work too.
-    let _ = memory.advise(Advice::HugePage);
+    let memory = hansard_os::memory::map_zeros(2 * HUGE_PAGE)?;
     let zeros = &memory[memory.as_ptr().align_offset(HUGE_PAGE)..][..PIECE];
 
-    let flags = fcntl_getfl(file)?;
-    let mut direct = fcntl_setfl(file, flags | OFlags::DIRECT).is_ok();
+    let mut direct = set_direct(file, true).is_ok();
     let mut at = 0;
     while at < len {
         let (piece, started) = (&zeros[..PIECE.min((len - at) as usize)], Instant::now());
         match file.write_all_at(piece, at) {
             // The file system does not support direct writes, or not of this length.
             Err(error) if direct && error.kind() == io::ErrorKind::InvalidInput => {
-                fcntl_setfl(file, flags)?;
+                set_direct(file, false)?;
                 direct = false;
                 continue;
             }
@@ -41,17 +37,19 @@ pub(super) fn fill(file: &File, len: u64, throttle: &dyn Fn(Duration)) -> io::Re
         at += piece.len() as u64;
         throttle(started.elapsed());
     }
-    Ok(fcntl_setfl(file, flags)?)
+    set_direct(file, false)
 }
 
 #[cfg(test)]
 mod tests {
+    use rustix::fs::fcntl_getfl;
+
     use super::*;
 
     #[test]
     fn fill_zeroes_files_of_any_length() {
         // Test on a disk and on tmpfs, where some kernels do not support direct I/O.
-        for dir in [std::env::current_dir().unwrap(), "/dev/shm".into()] {
+        for dir in [std::env::current_dir().unwrap(), "/dev/shm".into()].into_iter().filter(|dir| dir.exists()) {
             for len in [0, 100, 4096, PIECE as u64, 2 * PIECE as u64 + 4096 + 1] {
                 let file = tempfile::tempfile_in(&dir).unwrap();
                 let flags = fcntl_getfl(&file).unwrap();

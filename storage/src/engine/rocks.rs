@@ -130,7 +130,8 @@ impl RocksEngine {
         let mut tuned = engine_options(options)?;
         // Flushed data is rarely read again soon. Writing it through the page cache would cost more, and would delay
         // acks during writeback.
-        tuned.set_use_direct_io_for_flush_and_compaction(supports_direct_io(dir));
+        let direct = create_private_dir(dir).is_ok() && hansard_os::files::supports_direct_io(dir);
+        tuned.set_use_direct_io_for_flush_and_compaction(direct);
         let db = Arc::new(DB::open(&tuned, dir).map_err(failed)?);
         let (dir, reserve_bytes) = (dir.to_owned(), options.reserve_bytes);
         let reclaim = Reclaimer::new(Arc::clone(&db), dir.clone(), options.dead_bytes, reserve_bytes);
@@ -164,13 +165,6 @@ impl RocksEngine {
         let reader = DB::open_for_read_only(&engine_options(options)?, dir, false).map_err(failed)?;
         Ok(Some(Arc::new(Reader(reader))))
     }
-}
-
-/// Returns whether the file system of `dir` supports direct I/O, which bypasses the page cache.
-fn supports_direct_io(dir: &Path) -> bool {
-    use rustix::fs::{Mode, OFlags, open};
-    let made = create_private_dir(dir);
-    made.is_ok() && open(dir, OFlags::TMPFILE | OFlags::DIRECT | OFlags::RDWR, Mode::RUSR | Mode::WUSR).is_ok()
 }
 
 fn has_data_files(dir: &Path) -> io::Result<bool> {

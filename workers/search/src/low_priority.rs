@@ -1,7 +1,5 @@
 //! Runs work in a thread of low CPU priority.
 
-use rustix::process::setpriority_process;
-
 /// With this nice value, a thread gets about a quarter of a CPU when it competes with a normal thread. That is enough
 /// to keep up with new messages.
 const NICE: i32 = 5;
@@ -9,14 +7,14 @@ const NICE: i32 = 5;
 /// Runs `work` in a low-priority thread. Threads that it spawns inherit the priority.
 pub(crate) fn with_low_priority<T: Send>(work: impl FnOnce() -> T + Send) -> T {
     let work = || {
-        // On Linux, this affects only the calling thread. If it is not permitted, the priority stays unchanged.
-        let _ = setpriority_process(None, NICE);
+        hansard_os::process::set_thread_nice(NICE);
         work()
     };
     std::thread::scope(|scope| scope.spawn(work).join()).unwrap_or_else(|panic| std::panic::resume_unwind(panic))
 }
 
 #[cfg(test)]
+#[cfg(target_os = "linux")]
 mod tests {
     use rustix::process::getpriority_process;
 

@@ -7,19 +7,20 @@ use crate::{finding::Finding, tree::Tree};
 
 /// Each crate, by the last component of its folder, with the workspace crates that it may depend on. Crates under
 /// `tests/` use [`TESTS`] instead.
-const LAYERS: [(&str, &[&str]); 35] = [
+const LAYERS: [(&str, &[&str]); 36] = [
     ("allocator", &[]),
     ("domain", &[]),
     ("failpoint", &[]),
+    ("os", &[]),
     ("text", &[]),
     ("zip", &[]),
     ("slack", &[]),
     ("import", &["slack"]),
     ("egress", &["text"]),
-    ("runtime", &["text"]),
+    ("runtime", &["os", "text"]),
     ("web", &[]),
     ("proto", &["domain"]),
-    ("storage", &["domain", "failpoint", "text"]),
+    ("storage", &["domain", "failpoint", "os", "text"]),
     ("policy", &["dlp", "domain"]),
     ("evidence", &["domain"]),
     ("export", &["domain", "evidence", "proto", "zip"]),
@@ -73,6 +74,7 @@ const LAYERS: [(&str, &[&str]); 35] = [
             "loadtest",
             "node",
             "objects",
+            "os",
             "policy",
             "proto",
             "push",

@@ -13,8 +13,6 @@ use prometheus_client::registry::{Registry, Unit};
 
 /// Clock ticks per second in `/proc`; fixed at 100 on every Linux that Rust supports.
 const TICKS_PER_SECOND: f64 = 100.0;
-/// Bytes of a memory page in `/proc/self/statm`.
-const PAGE_BYTES: u64 = 4096;
 
 #[derive(Debug)]
 struct Process {
@@ -76,7 +74,7 @@ fn cpu_seconds() -> Option<f64> {
 fn resident_bytes() -> Option<u64> {
     let statm = fs::read_to_string("/proc/self/statm").ok()?;
     let pages: u64 = statm.split_whitespace().nth(1)?.parse().ok()?;
-    Some(pages * PAGE_BYTES)
+    Some(pages * hansard_os::memory::page_bytes())
 }
 
 fn open_files() -> Option<usize> {
