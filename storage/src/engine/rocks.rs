@@ -98,6 +98,7 @@ pub(super) fn property(db: &DB, name: &str) -> Result<u64, EngineError> {
 /// them, a scan that cannot open or read a level's next file skips the rest of that level and still reports success.
 pub(super) fn bounded(from: &[u8], to: &[u8]) -> ReadOptions {
     let mut read = ReadOptions::default();
+    #[expect(deprecated, reason = "builds on Debian 12 use RocksDB 7.8")]
     read.set_ignore_range_deletions(true);
     read.set_iterate_lower_bound(from);
     read.set_iterate_upper_bound(to);
@@ -209,8 +210,9 @@ impl View for EmptyView {
 }
 
 fn engine_options(from: &RocksOptions) -> Result<Options, EngineError> {
+    super::library::check_version()?;
     let mut table = BlockBasedOptions::default();
-    table.set_block_cache(&Cache::new_lru_cache(from.block_cache_bytes).map_err(failed)?);
+    table.set_block_cache(&Cache::new_lru_cache(from.block_cache_bytes));
     table.set_cache_index_and_filter_blocks(true);
     table.set_pin_l0_filter_and_index_blocks_in_cache(true);
     // Indexes and filters take up to 4 bytes per message, so those of a large state fit in no cache. Split them into
@@ -223,6 +225,7 @@ fn engine_options(from: &RocksOptions) -> Result<Options, EngineError> {
     table.set_pin_top_level_index_and_filter(true);
     table.set_bloom_filter(f64::from(from.bloom_bits), false);
     table.set_whole_key_filtering(true);
+    // RocksDB 7 reads no newer format. Release 0.4.0 and builds on Debian 12 use that version (ADR 53).
     table.set_format_version(5);
     table.set_block_size(8 << 10);
 
