@@ -3,6 +3,7 @@
 mod ca;
 mod control;
 mod demo;
+mod forward;
 mod layout;
 mod offices;
 mod people;

@@ -14,6 +14,7 @@ use hansard_runtime::stop_signal;
 use super::ca::Ca;
 use super::control::{self, ControlCommand, OfficeCommand};
 use super::demo::OFFICES;
+use super::forward::{Forwarded, ListenArgs};
 use super::layout::Layout;
 use super::offices::{self, Offices};
 use super::plan::{Options, Plan};
@@ -90,6 +91,8 @@ pub(crate) struct RunArgs {
     #[arg(long, value_name = "TOML")]
     webhooks_setting: Vec<String>,
     #[command(flatten)]
+    listen: ListenArgs,
+    #[command(flatten)]
     place: DataDirArgs,
     /// Write addresses, process ids and tokens to this JSON file when the cluster is ready.
     #[arg(long, value_name = "FILE")]
@@ -138,6 +141,7 @@ pub(super) async fn run(args: RunArgs) -> Result<()> {
     };
     plan.spare_nodes = args.spare_nodes.into();
     plan.routers.iter_mut().rev().take(args.dmz_routers.into()).for_each(|router| router.in_dmz = true);
+    let forwarded = args.listen.start(&plan).await?;
     let offices = if args.offices { Some(Offices::start(&layout, &plan, &tokens).await?) } else { None };
     if args.sealed && !layout.cluster_key().exists() {
         key::make(&layout.cluster_key())?;
@@ -161,6 +165,7 @@ pub(super) async fn run(args: RunArgs) -> Result<()> {
         layout,
         plan,
         tokens,
+        forwarded,
         ready_file: args.ready_file,
         offices,
         info: None,
@@ -181,6 +186,7 @@ struct Cluster {
     layout: Layout,
     plan: Plan,
     tokens: BTreeMap<String, String>,
+    forwarded: Forwarded,
     ready_file: Option<PathBuf>,
     offices: Option<Arc<Offices>>,
     /// Set once the cluster is ready.
@@ -217,8 +223,8 @@ impl Cluster {
                     let has_room = self.info.insert(info).has_room;
                     self.write_ready()?;
                     match self.offices {
-                        Some(_) => screen::offices_ready(&self.plan, &self.layout, destroyed, started.elapsed()),
-                        None => screen::ready(&self.plan, &self.layout, has_room, started.elapsed()),
+                        Some(_) => screen::offices_ready(&self.plan, self.forwarded, &self.layout, destroyed, started.elapsed()),
+                        None => screen::ready(&self.plan, self.forwarded, &self.layout, has_room, started.elapsed()),
                     }
                 }
                 event = self.supervisor.event() => self.handle_event(event)?,

@@ -9,6 +9,7 @@ use comfy_table::Table;
 use comfy_table::presets::NOTHING;
 
 use super::demo::{OPERATORS, ROUND_TRIPS_MS, people_of};
+use super::forward::{self, Forwarded};
 use super::layout::Layout;
 use super::people;
 use super::plan::Plan;
@@ -69,11 +70,13 @@ pub(super) fn print_dim(text: &str) {
 }
 
 /// Prints the addresses of the ready cluster, and example commands.
-pub(super) fn ready(plan: &Plan, layout: &Layout, has_room: bool, took: Duration) {
+pub(super) fn ready(plan: &Plan, forwarded: Forwarded, layout: &Layout, has_room: bool, took: Duration) {
     let styler = Styler::new();
     let mut text =
         format!("\n{} after {:.1} s. Press Ctrl-C to stop.\n\n", styler.green("Hansard is ready"), took.as_secs_f64());
-    for (number, router) in plan.routers.iter().enumerate() {
+    text.push_str(&forwarded_urls(&styler, forwarded));
+    // A browser outside a container cannot reach the routers' own addresses.
+    for (number, router) in plan.routers.iter().enumerate().filter(|_| forwarded.web.is_none()) {
         let hint =
             if number == 0 { "open in a browser and choose a demo user" } else { "open to sign in as another user" };
         let (url, site) = (styler.bold(&router.page_url()), router.site);
@@ -96,6 +99,14 @@ pub(super) fn ready(plan: &Plan, layout: &Layout, has_room: bool, took: Duration
     text.push_str(&example_commands(&styler, layout, has_room, plan.initial_nodes().len() > 2));
     text.push_str(&format!("\n  {}\n", styler.dim(&format!("Logs are in {}.", display_path(&layout.logs())))));
     print_line(&text);
+}
+
+fn forwarded_urls(styler: &Styler, forwarded: Forwarded) -> String {
+    let hints = [(forwarded.web, "open in a browser and choose a demo user"), (forwarded.grpc, "gRPC, for the CLI")];
+    let line = |(address, hint)| {
+        Some(format!("  {}  {}\n", styler.bold(&Option::map(address, forward::url)?), styler.dim(hint)))
+    };
+    hints.into_iter().filter_map(line).collect()
 }
 
 /// Returns the example commands. `survives` is whether the cluster tolerates the loss of one node.
@@ -140,10 +151,17 @@ fn program() -> String {
 }
 
 /// Prints each office's URL and users, and example commands, once a cluster with offices is ready.
-pub(super) fn offices_ready(plan: &Plan, layout: &Layout, destroyed: Option<&str>, took: Duration) {
+pub(super) fn offices_ready(
+    plan: &Plan,
+    forwarded: Forwarded,
+    layout: &Layout,
+    destroyed: Option<&str>,
+    took: Duration,
+) {
     let (styler, flag) = (Styler::new(), layout.flag());
     let mut text =
         format!("\n{} after {:.1} s. Press Ctrl-C to stop.\n\n", styler.green("Hansard is ready"), took.as_secs_f64());
+    text.push_str(&forwarded_urls(&styler, forwarded));
     for router in plan.routers.iter().filter(|router| Some(router.site) != destroyed) {
         let hint = format!("{}: sign in as {}", router.site, people_of(router.site).join(" or "));
         text.push_str(&format!("  {}  {}\n", styler.bold(&router.page_url()), styler.dim(&hint)));

@@ -57,6 +57,27 @@ fn dev_wait_returns_only_after_every_running_process_has_caught_up() {
 }
 
 #[test]
+fn listen_addresses_reach_a_running_router() {
+    // Each test process has its own loopback address, so that the default ports are free.
+    let ip = std::net::Ipv4Addr::from(127 << 24 | 1 << 23 | std::process::id()).to_string();
+    let cluster = Cluster::start(&["--nodes", "1", "--shards", "1", "--listen", &ip, "--grpc-listen", &ip]);
+    let check = |room| {
+        assert!(get(&format!("http://{ip}:7501"), "/v1/sign-in").unwrap().contains("carol"));
+        let mut create = cluster.command("alice", 0, &["room", "create", room]);
+        let created = create.env("HANSARD_ROUTER", format!("http://{ip}:7500")).output().unwrap();
+        assert!(created.status.success(), "{created:?}");
+    };
+    check("first");
+    kill_and_wait(&cluster, "router1");
+    check("second");
+
+    let other = tempfile::tempdir().unwrap();
+    let refused = hansard().args(["dev", "--listen", &ip, "--data"]).arg(other.path()).output().unwrap();
+    let error = String::from_utf8_lossy(&refused.stderr);
+    assert!(!refused.status.success() && error.contains("another address or port with --listen"), "{error}");
+}
+
+#[test]
 fn ready_file_lists_correct_sites_and_addresses() {
     let cluster = crate::harness::shared();
     let sites: Vec<&str> = cluster.ready.nodes.iter().map(|node| node.site.as_str()).collect();
