@@ -11,11 +11,12 @@ source scripts/env.sh
 
 # Tests have the paths of the checkout and of the target directory compiled in, and cargo does not notice when either
 # changes. In that case, make it recompile the workspace's crates. Dependencies are kept.
-target=$(realpath -m "${CARGO_BUILD_BUILD_DIR:-${CARGO_TARGET_DIR:-target}}")
+target=${CARGO_BUILD_BUILD_DIR:-${CARGO_TARGET_DIR:-target}}
+mkdir -p "$target"
+target=$(cd "$target" && pwd -P)
 location="$(pwd -P) $target"
 if [ "$(cat "$target/location" 2>/dev/null)" != "$location" ]; then
     rm -rf "$target"/release/.fingerprint/{hansard,xtask}-*
-    mkdir -p "$target"
     echo "$location" >"$target/location"
 fi
 

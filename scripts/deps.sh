@@ -1,114 +1,158 @@
 #!/usr/bin/env bash
-# Installs missing system packages. It needs root only if a package is missing.
-# Usage: scripts/deps.sh build|test|faults|bench|packages|sdk…
+# Checks all prerequisites. With apt and root or sudo, it installs the missing ones. Otherwise it names them in one
+# message, with the command that installs them. Usage: scripts/deps.sh GROUP…
+#
+# macOS has bash 3.2, in which an empty array counts as unset, so the lists are strings.
+# shellcheck disable=SC2086
 set -euo pipefail
+cd "$(dirname "$0")/.."
 
-packages=()
-lists=
-want() { # MARKER PACKAGE: adds PACKAGE unless the command or file MARKER exists
-    command -v "$1" >/dev/null 2>&1 || [ -e "$1" ] || packages+=("$2")
+has() { command -v "$1" >/dev/null 2>&1; }
+has_file() { # PATTERN...
+    local file
+    for file in "$@"; do [ ! -e "$file" ] || return 0; done
+    return 1
 }
-want_any() { # PACKAGE FILE...: adds PACKAGE unless one of the files exists
-    local package=$1 file
-    shift
-    for file in "$@"; do
-        [ -e "$file" ] && return
+compiles() { # COMPILER LANGUAGE HEADER
+    echo "#include <$3>" | $1 -x "$2" -E - >/dev/null 2>&1
+}
+# Searches where bindgen does. The patterns exclude libclang-cpp, which is a different library.
+has_libclang() {
+    [ -z "${LIBCLANG_PATH:-}" ] || return 0
+    local folder xcode
+    xcode=$(xcode-select --print-path 2>/dev/null || true)
+    for folder in "$(llvm-config --libdir 2>/dev/null)" /usr{,/local}/lib*{,/*,/llvm*/lib*} "$xcode"{,/Toolchains/*}/usr/lib; do
+        ! has_file "$folder"/libclang{,-[0-9]*}.{so*,dylib} || return 0
     done
-    packages+=("$package")
+    return 1
 }
-want_npm_and_venv() {
-    want npm npm
-    want python3 python3
-    python3 -c 'import ensurepip, venv' 2>/dev/null || packages+=(python3-venv)
+# With an unusable version, the bundled copy is compiled, and there is nothing to install.
+has_rocksdb() { [ "${ROCKSDB:-system}" = bundled ] || scripts/rocksdb.sh >/dev/null || [ $? = 2 ]; }
+has_python() { python3 -c "import $1" 2>/dev/null; }
+has_font() { [ -n "$(find /usr/share/fonts -name "$1" 2>/dev/null)" ]; }
+
+manager=
+for candidate in brew dnf apt-get; do ! has $candidate || manager=$candidate; done
+
+need() { # PACKAGES CHECK...: PACKAGES is "APT[,DNF[,HOMEBREW]]"; an omitted name is the same as for apt
+    local apt dnf brew name
+    IFS=, read -r apt dnf brew <<<"$1"
+    shift
+    ! "$@" || return 0
+    case $manager in dnf) name=${dnf:-$apt} ;; brew) name=${brew:-$apt} ;; *) name=$apt ;; esac
+    if [ "$name" = xcode ]; then
+        xcode=missing
+    else
+        case "$packages " in *" $name "*) ;; *) packages="$packages $name" ;; esac
+    fi
 }
 
-for purpose in "$@"; do
-    case $purpose in
-    build)
-        want cc gcc
-        want c++ g++
-        want make make
-        # Reads RocksDB's header at build time.
-        # The pattern excludes libclang-cpp, which is installed with the compiler.
-        want_any libclang-dev /usr/lib/llvm-*/lib/libclang{,-[0-9]*}.so /usr/lib/*/libclang{,-[0-9]*}.so
-        [ "${ROCKSDB:-system}" = bundled ] || want_any librocksdb-dev /usr/include/rocksdb/c.h
-        ;;
-    test)
-        # scripts/tools.sh downloads the tools that Debian lacks, and those that must not be installed system-wide.
-        want_npm_and_venv
-        want curl curl
-        # Creates certificates for the SDKs' tests.
-        want openssl openssl
-        want /bin/kill procps
-        # Browsers for the web client's tests, and fonts for its screenshots.
-        want chromium chromium
-        want firefox-esr firefox-esr
-        want WebKitWebDriver webkit2gtk-driver
-        want Xvfb xvfb
-        want /usr/share/fonts/opentype/inter/Inter-Regular.otf fonts-inter
-        want /usr/share/fonts/truetype/dejavu/DejaVuSansMono.ttf fonts-dejavu-core
-        want /usr/share/fonts/truetype/noto/NotoColorEmoji.ttf fonts-noto-color-emoji
-        # Counts instructions.
-        want valgrind valgrind
-        # Unpacks the test data of earlier releases.
-        want zstd zstd
-        # Shifts the clock in tests that would otherwise wait for a week.
-        want_any libfaketime /usr/lib/*/faketime/libfaketimeMT.so.1
-        # scripts/tools.sh unpacks some packages as an ordinary user, who can't fetch the package lists.
-        ! command -v apt-cache >/dev/null || apt-cache show prometheus prometheus-alertmanager slapd samba-ad-dc clamav-daemon c-icap nginx haproxy caddy >/dev/null 2>&1 || lists=missing
-        ;;
-    faults)
-        # Fault injection for the chaos tests.
-        want ip iproute2
-        want nft nftables
-        want strace strace
-        want mkfs.ext4 e2fsprogs
-        want mount mount
-        want nsenter util-linux
-        want_any libfaketime /usr/lib/*/faketime/libfaketimeMT.so.1
-        # For the Kubernetes tests.
-        want debootstrap debootstrap
-        want openssl openssl
-        ;;
-    sdk)
-        want_npm_and_venv
-        ;;
-    bench)
-        want python3 python3
-        want curl curl
-        want openssl openssl
-        ;;
-    packages)
-        want python3 python3
-        ;;
-    *)
-        echo "scripts/deps.sh: unknown package group: $purpose" >&2
-        exit 2
-        ;;
+check() { # GROUP...
+    local group
+    for group in "$@"; do
+        case $group in
+        build)
+            need gcc,gcc,xcode compiles "${CC:-cc}" c stdio.h
+            need g++,gcc-c++,xcode compiles "${CXX:-c++}" c++ cstdint
+            need make,make,xcode has make
+            # Reads RocksDB's header at build time.
+            need libclang-dev,clang-devel,xcode has_libclang
+            need librocksdb-dev,rocksdb-devel,rocksdb has_rocksdb
+            ;;
+        python) need python3,python3,python has_python tomllib ;;
+        packages)
+            check python
+            need iproute2 has ip
+            need debootstrap has debootstrap
+            ;;
+        # Unpacks the binaries and test data of earlier releases.
+        releases) need zstd has zstd ;;
+        sdk)
+            check python
+            need npm,npm,node has npm
+            need python3-venv,python3,python has_python 'ensurepip, venv'
+            ;;
+        bench)
+            check python
+            need curl has curl
+            need openssl has openssl
+            ;;
+        test)
+            # scripts/tools.sh downloads the tools that Debian lacks, and those that must not be installed system-wide.
+            if [ "$manager" != apt-get ]; then
+                echo "deps: these tests unpack Debian packages; run \`make test\` here, or use the dev container" >&2
+                exit 1
+            fi
+            check sdk bench releases
+            need git has git
+            need procps has pgrep
+            # Browsers for the web client's tests, and fonts for its screenshots.
+            need chromium has chromium
+            need firefox-esr eval 'has firefox-esr || has firefox'
+            need webkit2gtk-driver has WebKitWebDriver
+            need xvfb has Xvfb
+            need fonts-inter has_font 'Inter-Regular.*'
+            need fonts-dejavu-core has_font DejaVuSansMono.ttf
+            need fonts-noto-color-emoji has_font NotoColorEmoji.ttf
+            # Counts instructions.
+            need valgrind has valgrind
+            # Shifts the clock in tests that would otherwise wait for a week.
+            need libfaketime has_file /usr/lib/*/faketime/libfaketimeMT.so.1
+            # scripts/tools.sh unpacks some packages as an ordinary user, who can't fetch the package lists.
+            apt-cache show prometheus prometheus-alertmanager slapd samba-ad-dc clamav-daemon c-icap nginx haproxy caddy >/dev/null 2>&1 || lists=missing
+            ;;
+        faults)
+            # Fault injection for the chaos tests.
+            need iproute2 has ip
+            need nftables has nft
+            need strace has strace
+            need e2fsprogs has mkfs.ext4
+            need mount has mount
+            need util-linux has nsenter
+            # For the Kubernetes tests.
+            need debootstrap has debootstrap
+            ;;
+        arm64)
+            need g++-aarch64-linux-gnu has aarch64-linux-gnu-g++
+            need qemu-user-static has qemu-aarch64-static
+            ;;
+        *)
+            echo "scripts/deps.sh: unknown package group: $group" >&2
+            exit 2
+            ;;
+        esac
+    done
+}
+
+minimum=$(sed -n 's/^rust-version = "\(.*\)"/\1/p' Cargo.toml)
+minor=$(cargo --version 2>/dev/null | cut -d . -f 2 || true)
+rust='' packages='' lists='' xcode=''
+[ "${minor:-0}" -ge "${minimum#*.}" ] || rust=missing
+check "$@"
+[ -n "$rust$packages$lists$xcode" ] || exit 0
+
+sudo=
+[ "$(id -u)" = 0 ] || sudo=sudo
+if [ -z "$rust" ] && [ "$manager" = apt-get ] && has "${sudo:-apt-get}"; then
+    echo "deps: installing${packages:- the package lists}"
+    if $sudo apt-get -qq update && $sudo env DEBIAN_FRONTEND=noninteractive apt-get -qq install --yes --no-install-recommends $packages; then
+        packages='' lists=''
+        check "$@"
+        [ -n "$packages" ] || exit 0
+    fi
+fi
+
+{
+    echo "deps: some prerequisites are missing. Install them, and then try again."
+    [ -z "$rust" ] || echo "  Rust $minimum or later: run \`rustup update stable\`, or see https://rustup.rs"
+    [ -z "$xcode" ] || echo "  Apple's compilers: xcode-select --install"
+    [ -z "$packages$lists" ] || case $manager in
+    apt-get) echo "  As root: apt-get update && apt-get install --no-install-recommends$packages" ;;
+    dnf) echo "  As root: dnf install$packages" ;;
+    brew) echo "  brew install$packages" ;;
+    *) echo "  Your system's equivalents of these Debian packages:$packages" ;;
     esac
-done
-
-command -v cargo >/dev/null || {
-    echo "deps: no Rust toolchain found; install one from https://rustup.rs" >&2
-    exit 1
-}
-[ ${#packages[@]} -gt 0 ] || [ -n "$lists" ] || exit 0
-
-if ! command -v apt-get >/dev/null; then
-    echo "deps: missing: ${packages[*]} (names of Debian packages); install their equivalents with your package manager" >&2
-    exit 1
-fi
-root=()
-if [ "$(id -u)" != 0 ]; then
-    command -v sudo >/dev/null || {
-        echo "deps: missing: ${packages[*]:-the package lists}; run this as root, and then try again:" >&2
-        echo "    apt-get update && apt-get install --no-install-recommends ${packages[*]}" >&2
-        exit 1
-    }
-    root=(sudo)
-fi
-echo "deps: installing ${packages[*]:-the package lists}"
-export DEBIAN_FRONTEND=noninteractive
-"${root[@]}" apt-get -qq update
-[ ${#packages[@]} -gt 0 ] || exit 0
-"${root[@]}" apt-get -qq install --yes --no-install-recommends "${packages[@]}"
+    case $packages in *python*) echo "  python3 must be version 3.11 or later." ;; esac
+    case $packages in *rocksdb*) echo "  RocksDB is optional: \`make ROCKSDB=bundled up\` compiles it, which takes much longer." ;; esac
+} >&2
+exit 1

@@ -2,7 +2,7 @@
 # Downloads the tools for tests and for the manual into ~/.cache/hansard-tools (HANSARD_TOOLS). They come from PyPI,
 # npm, conda-forge and Debian. This needs no root and installs nothing system-wide. Afterwards, tests work offline.
 #
-#   scripts/tools.sh all        downloads every missing tool that `make test` needs
+#   scripts/tools.sh all        downloads every missing tool that `make test-all` needs
 #   scripts/tools.sh NAME…      downloads these tools, and prints the folder of each
 #
 # Each tool has a lock, so tests may call this script concurrently.
@@ -26,9 +26,15 @@ MYPY=2.5.0
 CARGO_DENY=0.19.0
 MDBOOK=0.5.2
 KUBERNETES=1.34.3
+ACTIONLINT=1.7.12
+COMPOSE=5.5.1
+# A release after the minimum version, for tests/platforms.
+NEWER_RUST=1.96.0
 
 tools=${HANSARD_TOOLS:-$HOME/.cache/hansard-tools}
 here=$(cd "$(dirname "$0")" && pwd)
+# The version that packages and images bundle.
+SHIPPED_ROCKSDB=$(sed -n '/^name = "librocksdb-sys"/{n;s/.*+\(.*\)"/\1/p;}' "$here/../Cargo.lock")
 
 # Prints a tool's folder. Each version has its own folder.
 folder_of() {
@@ -47,6 +53,9 @@ folder_of() {
     cargo-deny) echo "$tools/cargo-deny-$CARGO_DENY" ;;
     mdbook) echo "$tools/mdbook-$MDBOOK" ;;
     kubernetes) echo "$tools/kubernetes-$KUBERNETES" ;;
+    workflows) echo "$tools/workflows-$ACTIONLINT-$COMPOSE" ;;
+    rocksdb) echo "$tools/rocksdb-$SHIPPED_ROCKSDB" ;;
+    cross-rust) echo "$tools/cross-rust-$NEWER_RUST" ;;
     prometheus | alertmanager | slapd | samba | scanners | proxies) echo "$tools/$1" ;;
     web) echo "$here/../web/node_modules" ;;
     *)
@@ -71,6 +80,14 @@ from_npm() { # packages
     }
     echo '{"private": true}' >package.json
     npm install --no-audit --no-fund --loglevel=error "$@" >&2
+}
+
+from_conda() { # packages
+    command -v micromamba >/dev/null || {
+        echo "tools.sh: this tool comes from conda-forge; install micromamba from https://mamba.readthedocs.io" >&2
+        return 1
+    }
+    micromamba create --quiet --yes --prefix "$PWD/env" --channel conda-forge "$@" >&2
 }
 
 # Unpacks Debian packages, because installing them would start servers.
@@ -115,7 +132,7 @@ scanners() {
 # conda-forge has a binary. Without micromamba, cargo compiles it, which takes several minutes.
 rust_tool() { # name, version
     if command -v micromamba >/dev/null; then
-        micromamba create --quiet --yes --prefix "$PWD/env" --channel conda-forge "$1=$2" >&2
+        from_conda "$1=$2"
     else
         cargo install --quiet --locked --root env "$1@$2"
     fi
@@ -123,12 +140,8 @@ rust_tool() { # name, version
 
 # The programs of a Kubernetes cluster, for tests/kubernetes.
 kubernetes() {
-    command -v micromamba >/dev/null || {
-        echo "tools.sh: Kubernetes comes from conda-forge; install micromamba from https://mamba.readthedocs.io" >&2
-        return 1
-    }
-    micromamba create --quiet --yes --prefix "$PWD/env" --channel conda-forge "kubernetes-server=$KUBERNETES" \
-        "kubernetes-node=$KUBERNETES" "kubernetes-client=$KUBERNETES" kubernetes-helm=4.2.0 etcd=3.4.16 coredns=1.8.4 >&2 &&
+    from_conda "kubernetes-server=$KUBERNETES" "kubernetes-node=$KUBERNETES" "kubernetes-client=$KUBERNETES" \
+        kubernetes-helm=4.2.0 etcd=3.4.16 coredns=1.8.4 &&
         from_debian containerd runc containernetworking-plugins
 }
 
@@ -151,7 +164,11 @@ fetch() { # tool: downloads it into the current folder
     cargo-deny) rust_tool cargo-deny "$CARGO_DENY" ;;
     mdbook) rust_tool mdbook "$MDBOOK" ;;
     kubernetes) kubernetes ;;
-    prometheus) from_debian prometheus ;;
+    workflows) from_conda "actionlint=$ACTIONLINT" "docker-compose=$COMPOSE" ;;
+    rocksdb) from_conda "rocksdb=$SHIPPED_ROCKSDB=*default" ;;
+    cross-rust) from_conda --no-deps "rust=$NEWER_RUST" "rust-src=$NEWER_RUST" "rust-std-$(uname -m)-unknown-linux-gnu=$NEWER_RUST" "rust-std-aarch64-apple-darwin=$NEWER_RUST" ;;
+    # From Debian 13 on, promtool is a separate package.
+    prometheus) from_debian prometheus && { [ -x usr/bin/promtool ] || from_debian promtool; } ;;
     alertmanager) from_debian prometheus-alertmanager ;;
     slapd) from_debian slapd ldap-utils libodbc2 libltdl7 libwrap0 ;;
     # shellcheck disable=SC2046

@@ -46,6 +46,7 @@ impl Drop for CleanupGuard<'_> {
 /// Performs a run, and prints the verdict.
 pub(crate) fn run(args: &args::Run) -> Result<ExitCode> {
     ensure!(rustix::process::geteuid().is_root(), "faults need root: namespaces, mounts, control groups");
+    ensure!(crate::host::cgroup::is_available(), "the chaos tests need cgroup v1, which this machine does not have");
     let _lock = lock_machine()?;
     clean(&args.place.directory);
     let _cleanup = CleanupGuard(&args.place);

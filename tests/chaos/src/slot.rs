@@ -15,7 +15,8 @@ use crate::host::volume::Volume;
 use crate::rig::{INITIAL_NODES, Paths};
 
 /// Debian's path of libfaketime, which shifts a node's wall clock.
-pub(crate) const FAKETIME: &str = "/usr/lib/x86_64-linux-gnu/faketime/libfaketimeMT.so.1";
+/// The dynamic loader replaces `$LIB` with the library folder of this system.
+pub(crate) const FAKETIME: &str = "/usr/$LIB/faketime/libfaketimeMT.so.1";
 /// The time allowed for a node to drain, flush and exit.
 pub(crate) const STOP_TIMEOUT: Duration = Duration::from_secs(60);
 /// The number of shards. It is small, so that each shard is busy even on a small machine.

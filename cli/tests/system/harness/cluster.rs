@@ -317,6 +317,7 @@ fn log_tails(dir: &Path) -> String {
 }
 
 fn signal(pid: u32, name: &str) {
-    let status = Command::new("kill").args([&format!("-{name}"), &pid.to_string()]).status().unwrap();
+    // A minimal system has only the shell's `kill`.
+    let status = Command::new("sh").args(["-c", &format!("kill -{name} {pid}")]).status().unwrap();
     assert!(status.success() || name == "TERM", "kill -{name} {pid}");
 }

@@ -164,6 +164,8 @@ fn program_of(tools_dir: &Path, name: &str) -> Command {
         return Command::new(Path::new("/").join(folder).join(name));
     }
     let mut command = Command::new(tools_dir.join(folder).join(name));
-    command.env("LD_LIBRARY_PATH", tools_dir.join("usr/lib/x86_64-linux-gnu")).env("LDAPNOINIT", "1");
+    command
+        .env("LD_LIBRARY_PATH", tools_dir.join(format!("usr/lib/{}-linux-gnu", std::env::consts::ARCH)))
+        .env("LDAPNOINIT", "1");
     command
 }

@@ -18,6 +18,10 @@ pub(crate) fn root(kind: &str) -> PathBuf {
     PathBuf::from(format!("/sys/fs/cgroup/{kind}/{PREFIX}"))
 }
 
+pub(crate) fn is_available() -> bool {
+    KINDS.iter().all(|kind| root(kind).with_file_name("tasks").exists())
+}
+
 #[derive(Debug, Clone)]
 pub(crate) struct Cgroup {
     name: String,
