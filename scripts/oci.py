@@ -62,7 +62,7 @@ def write_layer(root: pathlib.Path, output: typing.BinaryIO, level: int) -> tupl
 
 def main(root: pathlib.Path, tag: str, archive: pathlib.Path, level: int = 6) -> None:
     user, workdir, *entry = sys.stdin.read().splitlines()
-    architecture = subprocess.run(["dpkg", "--print-architecture"], stdout=subprocess.PIPE, check=True, text=True).stdout.strip()
+    architecture = subprocess.run(["chroot", root, "dpkg", "--print-architecture"], stdout=subprocess.PIPE, check=True, text=True).stdout.strip()
     with tempfile.TemporaryFile() as layer, tarfile.open(archive, "w") as tar:
         stored, unpacked = write_layer(root, layer, level)
 

@@ -18,7 +18,7 @@ folder=$2
 scratch=$(mktemp -d)
 root=$scratch/root
 clean() {
-    umount "$root/proc" 2>/dev/null || true
+    umount "$root"/{proc,dev/null,dev/urandom} 2>/dev/null || true
     rm -rf --one-file-system "$scratch"
 }
 trap clean EXIT INT TERM
@@ -26,24 +26,28 @@ chmod 755 "$scratch"
 
 # Replaces the root directory with a fresh, minimal Debian.
 bare_debian() {
-    umount "$root/proc" 2>/dev/null || true
+    umount "$root"/{proc,dev/null,dev/urandom} 2>/dev/null || true
     rm -rf --one-file-system "$root"
     scripts/debian_root.sh "$root"
     cp "$scratch/try.sh" "$root/tmp/"
     mount -t proc proc "$root/proc"
+    # In a user namespace, the root has no device files of its own.
+    for device in /dev/null /dev/urandom; do touch "$root$device" && mount --bind $device "$root$device"; done
 }
 in_root() {
-    chroot "$root" /usr/bin/env -i PATH=/usr/sbin:/usr/bin:/sbin:/bin HOME=/tmp DEBIAN_FRONTEND=noninteractive "$@"
+    chroot "$root" /usr/bin/env -i PATH=/usr/sbin:/usr/bin:/sbin:/bin HOME=/tmp ${QEMU_CPU:+"QEMU_CPU=$QEMU_CPU"} DEBIAN_FRONTEND=noninteractive "$@"
 }
 
-# The smoke test. Run it in an empty folder: try.sh PROGRAM.
+# The smoke test. Run it in an empty folder: try.sh PROGRAM [ARGUMENT...].
 cat >"$scratch/try.sh" <<'TRY'
 set -eu
 hansard=$1
+shift
+[ $# != 0 ] || set -- dev --routers 1
 mkfifo parent
-"$hansard" dev --routers 1 --data data --ready-file ready.json --exit-with-parent <parent >dev.log 2>&1 &
+"$hansard" "$@" --ready-file ready.json --exit-with-parent <parent >dev.log 2>&1 &
 exec 3>parent
-for _ in $(seq 300); do [ -f ready.json ] && break; sleep 0.2; done
+for _ in $(seq 900); do [ -f ready.json ] && break; sleep 0.2; done
 [ -f ready.json ] || { cat dev.log; exit 1; }
 eval "$("$hansard" dev env alice --data data)"
 "$hansard" room create packaged >/dev/null
@@ -76,7 +80,7 @@ echo "packages: $package installs on a bare Debian 12, runs a cluster, and unins
 install -D "$program" "$scratch/built/out/hansard"
 cp "${package%.deb}.cdx.json" "$scratch/built/out/hansard.cdx.json"
 bare_debian
-if ldd "$program" | grep librocksdb >/dev/null; then
+if readelf --dynamic "$program" | grep librocksdb >/dev/null; then
     # `make dist` links RocksDB statically, and needs only the packages that the Dockerfile installs.
     echo "packages: this binary was not built by make dist, so its image gets Debian's RocksDB"
     in_root apt-get update --quiet=2
@@ -86,19 +90,23 @@ scripts/image.py "$root" "$scratch/built" >"$scratch/start"
 image=${package%.deb}.oci.tar
 scripts/oci.py "$root" "hansard:$(basename "$package" | cut -d _ -f 2)" "$image" <"$scratch/start"
 { read -r user && read -r workdir && read -r entry; } <"$scratch/start"
-in_root setpriv --reuid="${user%:*}" --regid="${user#*:}" --clear-groups sh -c 'cd "$1" && sh /tmp/try.sh "$2"' sh "$workdir" "$entry"
-echo "packages: $image matches deploy/Dockerfile, and runs a cluster"
+# The command listens on all addresses, so it gets a network namespace of its own, as in a container.
+read -r -a command < <(sed -n 's/^ *command: //p' deploy/compose.yaml | tr -d '[]",')
+export root && export -f in_root
+unshare --net bash -c 'ip link set lo up && in_root "$@"' bash setpriv --reuid="${user%:*}" --regid="${user#*:}" --clear-groups \
+    sh -c 'cd "$0" && sh /tmp/try.sh "$@" && grep -q "need no password" dev.log' "$workdir" "$entry" "${command[@]}"
+echo "packages: $image matches deploy/Dockerfile, and runs the command of deploy/compose.yaml"
 
 if [ -n "${INSTALL:-}" ]; then
-    # `cargo install` ignores the checkout's cargo configuration, so pass the same flags to reuse the compiled
+    # `cargo install` ignores the checkout's cargo configuration, so pass that file to reuse the compiled
     # dependencies. Cargo cannot tell the crates of the two checkouts apart, so use a copy of the target directory
     # without their fingerprints. Otherwise it would install the existing binary and compile nothing.
-    export ROCKSDB=bundled RUSTFLAGS="--cfg tokio_unstable"
+    export ROCKSDB=bundled
     . scripts/env.sh
     mkdir "$scratch/target" "$scratch/trial"
     [ ! -d "$(dirname "$program")/.fingerprint" ] || cp -a "$(dirname "$program")" "$scratch/target/"
     rm -rf "$scratch"/target/*/.fingerprint/hansard-*
-    CARGO_TARGET_DIR=$scratch/target cargo install --git "file://$PWD" --locked --profile dist --root "$scratch/installed" hansard-cli
+    CARGO_TARGET_DIR=$scratch/target cargo install --config "$PWD/.cargo/config.toml" --git "file://$PWD" --locked --profile dist --root "$scratch/installed" hansard-cli
     (cd "$scratch/trial" && sh "$scratch/try.sh" "$scratch/installed/bin/hansard")
     echo "packages: cargo install from git builds a binary that runs a cluster"
 fi

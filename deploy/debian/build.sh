@@ -1,6 +1,6 @@
 #!/bin/sh
 # Builds a Debian package and its SBOM from a compiled binary, and prints the package's path.
-# Usage: deploy/debian/build.sh PROGRAM FOLDER
+# Usage: deploy/debian/build.sh PROGRAM FOLDER. Set ARCHITECTURE for a binary that runs under emulation.
 set -eu
 umask 022
 
@@ -8,15 +8,15 @@ program=$1
 folder=$2
 here=$(cd "$(dirname "$0")" && pwd)
 version=$("$program" --version | cut -d ' ' -f 2)
-architecture=$(dpkg --print-architecture)
+architecture=${ARCHITECTURE:-$(dpkg --print-architecture)}
 root=$(mktemp -d)
 trap 'rm -rf "$root"' EXIT INT TERM
 chmod 755 "$root"
 
-# Lists the packages that provide the binary's shared libraries.
+# Lists the packages that provide the binary's shared libraries. Their names are the same on all architectures.
 libraries() {
-    ldd "$program" | sed -n 's/.*=> \(\/[^ ]*\) .*/\1/p' | while read -r library; do
-        dpkg-query --search "$(realpath "$library")" 2>/dev/null || dpkg-query --search "$library"
+    readelf --dynamic "$program" | sed -n 's/.*(NEEDED).*\[\(lib.*\)\]/\1/p' | while read -r library; do
+        dpkg-query --search "*/lib/$(uname -m)-linux-gnu/$library"
     done | cut -d : -f 1 | sort -u | paste -s -d , | sed 's/,/, /g'
 }
 
