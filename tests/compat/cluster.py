@@ -17,7 +17,8 @@ PEOPLE = ("alice", "bob")
 class Cluster:
     """A context manager that runs a cluster. `cli` is the binary that users run; the default is the servers' binary."""
 
-    def __init__(self, hansard, folder, cli=None):
+    def __init__(self, hansard, folder, cli=None, flags=()):
+        self.flags = flags
         self.hansard = pathlib.Path(hansard).resolve()
         self.cli = pathlib.Path(cli or hansard).resolve()
         self.folder = pathlib.Path(folder)
@@ -27,7 +28,7 @@ class Cluster:
         ready = self.folder / "ready.json"
         ready.unlink(missing_ok=True)
         with open(self.folder / "dev.log", "a") as log:
-            command = [self.hansard, "dev", "--data", self.data, "--ready-file", ready]
+            command = [self.hansard, "dev", "--data", self.data, "--ready-file", ready, *self.flags]
             self.process = subprocess.Popen(command, stdout=log, stderr=log)
         deadline = time.monotonic() + TIMEOUT_SECONDS
         while not ready.exists():
