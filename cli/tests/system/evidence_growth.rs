@@ -58,7 +58,12 @@ async fn evidence_from_before_a_growth_verifies_the_grown_cluster() {
 
     add_nodes(&cluster).await;
     let added = cluster.add_shards("alice", 2, &[]);
-    cluster.fill_only("alice", &added);
+    // An empty shard has no checkpoint to witness, so each shard gets a room. An added shard is the last to be filled.
+    for shard in ["0", "1"].map(str::to_owned).iter().chain(&added) {
+        cluster.set_weight("alice", shard, 1);
+        cluster.fill_only("alice", std::slice::from_ref(shard));
+        create_room(&cluster, &format!("in shard {shard}"));
+    }
     let room = create_room(&cluster, "new");
     assert!(usize::from(room.parse::<RoomId>().unwrap().slot()) >= SLOTS, "{room} is in an initial shard");
     cluster.run("alice", 0, &["send", &room, "after the growth"]);
