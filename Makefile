@@ -11,7 +11,7 @@ ENV := source scripts/env.sh
 PROGRAMS := $${CARGO_TARGET_DIR:-target}/release
 SDKS := python typescript
 
-.PHONY: help deps deps-test deps-faults build dist up test faults nightly bench instructions properties fuzz sim seeded-bugs failpoints chaos upgrade k8s-test packages sdk-packages lint gen docs web fmt env
+.PHONY: help deps deps-test deps-faults build dist up test test-all faults nightly bench instructions properties fuzz sim seeded-bugs failpoints chaos upgrade k8s-test packages sdk-packages lint gen docs web fmt env
 
 help: ## List the targets
 	@awk -F ':.*## ' '/^[a-z0-9-]+:.*## / { gsub(/ [|] /, sprintf("\n%22s", ""), $$2); printf "  make %-12s %s\n", $$1, $$2 }' Makefile
@@ -19,7 +19,7 @@ help: ## List the targets
 deps: ## Install missing build dependencies
 	@scripts/deps.sh build
 
-deps-test: ## Install test dependencies, so that `make test` needs neither root nor network access
+deps-test: ## Install test dependencies, so that `make test-all` needs neither root nor network access
 	@scripts/deps.sh build test
 	@cargo fetch --locked --quiet
 	@scripts/tools.sh all >/dev/null
@@ -38,8 +38,12 @@ dist: deps ## Build the optimised production binary, target/dist/hansard (about 
 up: build ## Build and run a local cluster of 3 nodes and 2 routers in ./data; Ctrl-C stops it
 	@$(ENV) && exec "$(PROGRAMS)/hansard" dev --data ./data
 
-test: deps-test ## Run the unit, simulation, cluster and browser tests | WITH="lint faults" adds those stages
+test: $(if $(WITH),deps-test) ## Run the unit tests, a few simulation seeds and basic cluster tests | WITH="lint test-all faults" adds the stages of those targets
+	@scripts/deps.sh build python
 	@$(ENV) && exec scripts/suites.py make test $(WITH)
+
+test-all: deps-test ## Run `make test` and the tests with browsers, SDKs, other servers and larger clusters
+	@$(ENV) && exec scripts/suites.py make test test-all
 
 faults: deps-faults deps-test ## Run the fault tests of CI (needs root)
 	@$(ENV) && exec scripts/suites.py make faults

@@ -1,7 +1,8 @@
 #!/usr/bin/env -S python3 -B
 """Runs the suites of tests/suites.toml.
 
-    scripts/suites.py make TARGET...         run the stages of `make lint`, `make test` or `make faults`
+    scripts/suites.py make TARGET...         run the stages of the targets lint, test, test-all or faults
+    scripts/suites.py skips TARGET...        print the suites of these targets that this machine cannot run
     scripts/suites.py run NAME...            run stages or suites by name
     scripts/suites.py only PREFIX...         run the Rust tests whose names start with a prefix, without reruns
     scripts/suites.py list                   print the names of all Rust tests
@@ -12,6 +13,7 @@ The last line is "N passed, N failed, N skipped". Logs and timings are written t
 
 from __future__ import annotations
 
+import concurrent.futures
 import contextlib
 import os
 import random
@@ -19,12 +21,11 @@ import signal
 import subprocess
 import sys
 
-from runner import jobs, nightly, process, report, rust, scratch, table
+from runner import jobs, needs, nightly, process, report, rust, scratch, table
 from runner.jobs import Job, Result
 from runner.table import Stage, Suite
 
 Plan = list[tuple[Stage, list[Suite]]]
-BUILD = Suite("build", run=rust.BUILD, minutes=rust.BUILD_MINUTES)
 # Nightly seeds stay below this, so that a thousand times the seed is still a plain simulation seed.
 SEED_LIMIT = 1_000_000
 
@@ -33,31 +34,57 @@ def failed(results: list[Result]) -> bool:
     return any(result.failures for result in results)
 
 
-def with_build(plan: Plan) -> Plan:
+def build_and_run(plan: Plan, all_suites: list[Suite]) -> list[Result]:
     """Inserts the build before the first stage that needs it, so that no compiler runs beside a test."""
     for index, (stage, suites) in enumerate(plan):
         if stage.make != "lint" and not all(suite.own_build for suite in suites):
-            return [*plan[:index], (Stage("build", gate=True), [BUILD]), *plan[index:]]
-    return plan
+            build = rust.build_command([suite for _, later in plan[index:] for suite in later], all_suites)
+            step = (Stage("build", gate=True), [Suite("build", run=build, minutes=rust.BUILD_MINUTES)])
+            return run_plan([*plan[:index], step, *plan[index:]], all_suites, build)
+    return run_plan(plan, all_suites)
 
 
-def run_plan(plan: Plan, all_suites: list[Suite]) -> list[Result]:
-    """Runs stages in order, until a gate fails."""
-    results: list[Result] = []
-    print(f"Logs are written to {jobs.LOGS}", flush=True)
-    for number, (stage, suites) in enumerate(plan, 1):
-        print(f"== stage {number} of {len(plan)}: {stage.name}", flush=True)
-        start = report.Usage.now()
-        work: list[Job] = []
-        for suite in suites:
-            work += [Job.shell(suite)] if suite.run else rust.jobs(suite, all_suites, rust.programs())
-        with scratch.in_memory() if stage.in_memory else contextlib.nullcontext():
-            results += jobs.run_stage(work, min(stage.jobs, len(work)) or 1)
-        print(f"== stage {stage.name}: {report.Usage.now().since(start)}", flush=True)
-        if stage.gate and failed(results):
-            print(f"== stage {stage.name} failed, so later stages do not run", flush=True)
-            break
+def jobs_of(suite: Suite, all_suites: list[Suite], build: str) -> list[Job]:
+    if suite.run:
+        return [Job.shell(suite)]
+    if build == rust.BUILD_ALL:
+        rust.check_prefixes("never_retry", [prefix for prefix in suite.never_retry if "::" in prefix], rust.programs(build))
+    return rust.jobs(suite, all_suites, rust.programs(build))
+
+
+def run_stage(stage: Stage, work: list[Job]) -> list[Result]:
+    start = report.Usage.now()
+    with scratch.in_memory() if stage.in_memory else contextlib.nullcontext():
+        results = jobs.run_stage(work, min(stage.jobs, len(work)) or 1)
+    print(f"== stage {stage.name}: {report.Usage.now().since(start)}", flush=True)
     return results
+
+
+def announce_skips(plan: Plan) -> dict[str, str]:
+    skipped = needs.unmet([suite for _, suites in plan for suite in suites])
+    for name, reason in skipped.items():
+        print(f"Will skip {name}: {reason}", flush=True)
+    return skipped
+
+
+def run_plan(plan: Plan, all_suites: list[Suite], build: str = rust.BUILD_ALL) -> list[Result]:
+    """Runs stages in order, until a gate fails. First says which suites this machine cannot run."""
+    skipped = announce_skips(plan)
+    results = [Result.skipped(name, reason) for name, reason in skipped.items()]
+    print(f"Logs are written to {jobs.LOGS}", flush=True)
+    with concurrent.futures.ThreadPoolExecutor() as pool:
+        background = []
+        for number, (stage, suites) in enumerate(plan, 1):
+            print(f"== stage {number} of {len(plan)}: {stage.name}", flush=True)
+            work = [job for suite in suites if suite.name not in skipped for job in jobs_of(suite, all_suites, build)]
+            if stage.background and number < len(plan):
+                background.append(pool.submit(run_stage, stage, [job.in_background() for job in work]))
+                continue
+            results += run_stage(stage, work)
+            if stage.gate and failed(results):
+                print(f"== stage {stage.name} failed, so later stages do not run", flush=True)
+                break
+        return results + [result for running in background for result in running.result()]
 
 
 def plan_for(names: list[str], stages: list[Stage], suites: list[Suite]) -> Plan:
@@ -84,7 +111,7 @@ def run_nightly(suites: list[Suite], requested: str = "", seed: str = "") -> lis
     results = []
     for part in parts if requested == "all" else [requested or parts[0]]:
         members = [suite for suite in suites if suite.nightly == part]
-        part_results = run_plan(with_build([(Stage(f"{part}, seed {seed}"), members)]), suites)
+        part_results = build_and_run([(Stage(f"{part}, seed {seed}"), members)], suites)
         nightly.record(nightly.FILE, part, commit, seed, part_results)
         results += part_results
     return results
@@ -100,15 +127,18 @@ def main() -> int:
             if "faults" in targets and os.geteuid():
                 sys.exit("The fault suites need root for network namespaces, mounts and control groups.")
             names = [stage.name for stage in stages if stage.make in targets]
-            results = run_plan(with_build(plan_for(names, stages, suites)), suites)
+            results = build_and_run(plan_for(names, stages, suites), suites)
+        case ["skips", *targets]:
+            announce_skips(plan_for([stage.name for stage in stages if stage.make in targets], stages, suites))
+            return 0
         case ["run", *names] if names:
-            results = run_plan(with_build(plan_for(names, stages, suites)), suites)
+            results = build_and_run(plan_for(names, stages, suites), suites)
         case ["only", *prefixes] if prefixes:
             selected = [Suite("selected", tests=prefixes, minutes=60)]
-            results = run_plan(with_build([(Stage("selected tests"), selected)]), selected)
+            results = build_and_run([(Stage("selected tests"), selected)], selected)
         case ["list"]:
             signal.signal(signal.SIGPIPE, signal.SIG_DFL)
-            print(*(test for program in rust.programs() for test in program.tests), sep="\n")
+            print(*(test for program in rust.programs(rust.BUILD_ALL) for test in program.tests), sep="\n")
             return 0
         case ["nightly", *options] if len(options) <= 2:
             results = run_nightly(suites, *options)

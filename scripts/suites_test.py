@@ -3,6 +3,7 @@
 import contextlib
 import io
 import json
+import os
 import pathlib
 import subprocess
 import tempfile
@@ -10,7 +11,7 @@ import unittest
 from unittest import mock
 
 import suites
-from runner import jobs, nightly, report, rust, table
+from runner import jobs, needs, nightly, report, rust, table
 from runner.table import Stage, Suite
 
 RUST_TESTS = """
@@ -128,6 +129,22 @@ class ShellSuites(RunnerCase):
             plan = [(Stage("1", gate=gate), [Suite("a", run="false")]), (Stage("2"), [Suite("b", run="true")])]
             self.assertEqual(list(states(suites.run_plan(plan, []))), expected)
 
+    def test_background_stage_overlaps_later_stages_at_low_priority_and_can_fail(self):
+        os.mkfifo(pipe := self.folder / "pipe")
+        first, second = Suite("a", run=f"nice >{pipe}; false", minutes=1), Suite("b", run=f"grep -x 19 {pipe}", minutes=1)
+        plan = [(Stage("1", background=True), [first]), (Stage("2"), [second])]
+        self.assertEqual(states(suites.run_plan(plan, [])), {"a": "failed", "b": "passed"})
+
+    def test_suites_with_unmet_needs_are_announced_first_and_skipped(self):
+        self.enterContext(mock.patch.object(needs, "CONTROLLERS", ["absent"]))
+        self.enterContext(mock.patch.object(needs, "TARGET", self.folder))
+        self.enterContext(mock.patch.dict(os.environ, BUILD_RELEASED=""))
+        later = [Suite("b", run="false", needs=["cgroup v1"]), Suite("c", run="false", needs=["release 0000000"])]
+        with contextlib.redirect_stdout(io.StringIO()) as output:
+            results = suites.run_plan([(Stage("1"), [Suite("a", run="true")]), (Stage("2"), later)], [])
+        self.assertEqual(states(results), {"a": "passed", "b": "skipped", "c": "skipped"})
+        self.assertRegex(output.getvalue(), r"^Will skip b: .*cgroup v1\nWill skip c: .*BUILD_RELEASED=1")
+
 
 class Nightly(RunnerCase):
     def test_failed_part_is_recorded_and_runs_first(self):
@@ -157,6 +174,13 @@ class Table(unittest.TestCase):
         names = [name for name in table.load()[1][0].never_retry if "::" not in name]
         self.assertTrue(names)
         self.assertEqual([name for name in names if f"test('{name}" not in sources], [])
+
+    def test_make_test_builds_only_its_own_programs(self):
+        stages, rows = table.load()
+        quick = [suite for suite in rows if suite.stage in {stage.name for stage in stages if stage.make == "test"}]
+        words = set(rust.build_command(quick, rows).split())
+        self.assertLessEqual({"--lib", "hansard", "golden", "seeds", "system"}, words)
+        self.assertFalse(words & {"abuse", "cluster", "scanners", "hansard-chaos", "hansard-fuzz"})
 
     def test_every_rust_test_has_a_suite(self):
         self.assertIn("", [prefix for suite in table.load()[1] for prefix in suite.tests])

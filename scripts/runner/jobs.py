@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import concurrent.futures
 import dataclasses
+import os
 import pathlib
 import re
 import time
@@ -15,6 +16,9 @@ from .table import ROOT, TARGET, Suite
 LOGS = TARGET / "test-logs"
 # More failures than this in one program are no coincidence, and rerunning them would only cost time.
 MAX_RERUNS = 5
+# Runs a command only when a CPU has nothing else to do. Linux may schedule each session as a group, whose priority is
+# separate from that of its processes.
+IDLE_PRIORITY = ["sh", "-c", '{ echo 19 >/proc/self/autogroup; chrt --idle -p 0 $$; } 2>/dev/null; exec nice -n 19 "$@"', "sh"]
 
 
 @dataclasses.dataclass
@@ -36,6 +40,11 @@ class Job:
         command = ["bash", "-euo", "pipefail", "-c", suite.run]
         return cls(suite.name, suite, command, variables={"programs": str(TARGET / "release"), "TEST_EVENTS": "1"})
 
+    def in_background(self) -> Job:
+        """Returns this job with the lowest priority, and with a temporary directory that outlasts other stages."""
+        variables = self.variables | {"TMPDIR": os.environ.get("TMPDIR", "/tmp")}
+        return dataclasses.replace(self, command=IDLE_PRIORITY + self.command, variables=variables)
+
     def only(self, test: str) -> Job:
         """Returns a job that runs just one of this job's tests."""
         job = dataclasses.replace(self, name=f"rerun of {test}")
@@ -55,6 +64,10 @@ class Result:
     log: str
     complete: bool
     tests: list[Test]
+
+    @classmethod
+    def skipped(cls, name: str, reason: str) -> Result:
+        return cls(name, 0, "", True, [Test(name, "skipped", detail=reason)])
 
     @property
     def failures(self) -> list[Test]:

@@ -15,13 +15,14 @@ TARGET = ROOT / (os.environ.get("CARGO_TARGET_DIR") or DEFAULT_TARGET)
 
 @dataclasses.dataclass
 class Stage:
-    """A group of suites. Stages never overlap in time."""
+    """A group of suites. Only a background stage overlaps with others."""
 
     name: str
     make: str = ""
     jobs: int = 1
     gate: bool = False
     in_memory: bool = False
+    background: bool = False
 
 
 @dataclasses.dataclass
@@ -38,6 +39,7 @@ class Suite:
     retry: bool = False
     never_retry: list[str] = dataclasses.field(default_factory=list)
     own_build: bool = False
+    needs: list[str] = dataclasses.field(default_factory=list)
 
 
 def load() -> tuple[list[Stage], list[Suite]]:

@@ -1,5 +1,6 @@
-//! Fixed seeds. `tests/suites.toml` says which run in `make test`, in `make faults` and nightly.
+//! Fixed seeds. `tests/suites.toml` says which run in which make target, and which run nightly.
 
+use std::collections::BTreeSet;
 use std::process::{Command, Stdio};
 
 fn pass(first: u64, seeds: u64) {
@@ -98,14 +99,15 @@ fn more_world_seeds_pass_and_three_replay_to_the_same_trace() {
 }
 
 #[test]
-fn different_seeds_produce_different_traces() {
+fn different_seeds_pass_and_produce_different_traces() {
     let hash = |seed: &str| {
         let run = Command::new(env!("CARGO_BIN_EXE_hansard-sim")).args(["--seed", seed, "--quiet"]).output().unwrap();
         let stdout = String::from_utf8_lossy(&run.stdout).into_owned();
+        assert!(run.status.success(), "{stdout}");
         let hash = stdout.split_whitespace().find(|word| word.starts_with("trace=")).map(str::to_owned);
         hash.expect("the verdict names the trace's hash")
     };
-    assert_ne!(hash("0"), hash("1"));
+    assert_eq!(BTreeSet::from(["0", "1", "6000000000"].map(hash)).len(), 3);
 }
 
 /// Shows that the simulation can fail: it detects disks that lose synced data, by the data that is missing.

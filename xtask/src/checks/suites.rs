@@ -4,7 +4,7 @@ use crate::{finding::Finding, tree::Tree};
 
 const PATH: &str = "tests/suites.toml";
 /// The Makefile targets that need no suite of their own.
-const EXEMPT_TARGETS: [&str; 16] = [
+const EXEMPT_TARGETS: [&str; 18] = [
     "help",
     "deps",
     "deps-test",
@@ -13,6 +13,9 @@ const EXEMPT_TARGETS: [&str; 16] = [
     "dist",
     "up",
     "test",
+    "test-all",
+    // Its suite runs the compiled program, because a background stage must not hold cargo's lock.
+    "instructions",
     "faults",
     "nightly",
     "bench",
