@@ -37,8 +37,16 @@ impl SendAtArgs {
     pub(super) async fn time(&self, client: &Client) -> Result<Option<Timestamp>> {
         let Some(name) = &self.morning_of else { return Ok(self.at) };
         let people = client.get_people(&[person_id(client, name).await?]).await?;
-        let Some(zone) = people.first().and_then(|person| TimeZone::find(&person.time_zone)) else {
-            return Err(Failure::usage(format!("the time zone of {name} is unknown; specify a time with --at")).into());
+        let zone = people.first().map_or("", |person| person.time_zone.as_str());
+        let Some(zone) = TimeZone::find(zone) else {
+            let why = if zone.is_empty() {
+                "their profile has none".to_owned()
+            } else {
+                format!("no zone is named {zone:?}")
+            };
+            return Err(
+                Failure::usage(format!("the time zone of {name} is unknown: {why}; specify a time with --at")).into()
+            );
         };
         let morning =
             next_morning(Utc::now(), &zone).context("cannot compute the next morning; check this machine's clock")?;

@@ -63,8 +63,8 @@ impl Forwarded {
         let exposed = |address: Option<SocketAddr>| address.filter(|address| !address.ip().is_loopback());
         let web = exposed(self.web).map(|address| {
             format!(
-                "the demo users need no password, so anyone who can reach {address} can sign in as an operator; do \
-                 not store real data in this cluster"
+                "the demo users need no password, so anyone who can reach {address} can sign in as an operator, and \
+                 the traffic is not encrypted; do not store real data in this cluster"
             )
         });
         let grpc = exposed(self.grpc).map(|address| format!("tokens and messages sent to {address} are not encrypted"));
