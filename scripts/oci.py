@@ -3,7 +3,7 @@
 
 Reads the user, working directory and entry point from standard input, in the format of scripts/image.py. The archive
 is an OCI layout for podman, skopeo, containerd and kind. It also has the index that every version of `docker load`
-reads.
+reads. Set ARCHITECTURE if the root is not for this machine's architecture.
 """
 
 from __future__ import annotations
@@ -62,7 +62,7 @@ def write_layer(root: pathlib.Path, output: typing.BinaryIO, level: int) -> tupl
 
 def main(root: pathlib.Path, tag: str, archive: pathlib.Path, level: int = 6) -> None:
     user, workdir, *entry = sys.stdin.read().splitlines()
-    architecture = subprocess.run(["chroot", root, "dpkg", "--print-architecture"], stdout=subprocess.PIPE, check=True, text=True).stdout.strip()
+    architecture = os.environ.get("ARCHITECTURE") or subprocess.check_output(["dpkg", "--print-architecture"], text=True).strip()
     with tempfile.TemporaryFile() as layer, tarfile.open(archive, "w") as tar:
         stored, unpacked = write_layer(root, layer, level)
 
