@@ -30,6 +30,7 @@ export function search(world: () => { cluster: Cluster; people: People }): void 
     const alice = await people.openAs('alice', { path: '/browse', prepare: delayFrames });
     await alice.getByRole('button', { name: /^Search or jump/ }).waitFor();
     await alice.keyboard.press('Control+k');
+    await alice.locator('[role=combobox]:focus').waitFor();
     await alice.keyboard.type('heron*');
     await alice.getByRole('option', { name: 'Search messages for' }).waitFor();
     await alice.keyboard.press('Enter');
