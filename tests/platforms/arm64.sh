@@ -30,5 +30,6 @@ RUSTC_BOOTSTRAP=1 CARGO_INCREMENTAL=0 AWS_LC_SYS_NO_JITTER_ENTROPY=1 \
 program=$CARGO_TARGET_DIR/aarch64-unknown-linux-gnu/debug/hansard
 
 export QEMU_LD_PREFIX=$root QEMU_CPU=neoverse-n1
-"$emulated" tests/platforms/same_data.py "$native" "$program"
+# The emulated, unoptimised binary would take minutes to read log segments of the full size.
+TEST_SHORT_SEGMENTS=1 "$emulated" tests/platforms/same_data.py "$native" "$program"
 "$emulated" scripts/packages.sh "$program" "$CARGO_TARGET_DIR/packages"
