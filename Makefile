@@ -38,9 +38,9 @@ dist: deps ## Build the optimised production binary, target/dist/hansard (about 
 up: build ## Build and run a local cluster of 3 nodes and 2 routers in ./data; Ctrl-C stops it
 	@$(ENV) && exec "$(PROGRAMS)/hansard" dev --data ./data
 
-test: $(if $(WITH),deps-test) ## Run the unit tests, a few simulation seeds and basic cluster tests | WITH="lint test-all faults" adds the stages of those targets
+test: $(if $(WITH),deps-test) ## Run the unit tests, a few simulation seeds and basic cluster tests | WITH="lint faults" adds those stages and `make test-all`
 	@scripts/deps.sh build python
-	@$(ENV) && exec scripts/suites.py make test $(WITH)
+	@$(ENV) && exec scripts/suites.py make test $(if $(WITH),test-all $(WITH))
 
 test-all: deps-test ## Run `make test` and the tests with browsers, SDKs, other servers and larger clusters
 	@$(ENV) && exec scripts/suites.py make test test-all
