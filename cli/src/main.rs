@@ -79,5 +79,10 @@ fn run(command: Command) -> Result<Exit> {
 }
 
 fn runtime(work: impl Future<Output = Result<Exit>>) -> Result<Exit> {
-    tokio::runtime::Builder::new_multi_thread().enable_all().build()?.block_on(work)
+    let mut builder = tokio::runtime::Builder::new_multi_thread();
+    if cfg!(debug_assertions) {
+        // Unoptimised code keeps several copies of each large future on the stack.
+        builder.thread_stack_size(16 << 20);
+    }
+    builder.enable_all().build()?.block_on(work)
 }
