@@ -25,6 +25,8 @@ fn directory_at(listener: &TcpListener, plaintext: bool) -> Directory {
     let config = Config {
         urls: vec![format!("ldap://{}", listener.local_addr().unwrap())],
         plaintext,
+        // The system may have no CA certificates.
+        ca: Some(concat!(env!("CARGO_MANIFEST_DIR"), "/tests/ca.pem").into()),
         user: "cn=reader".to_owned(),
         password: Secret("secret".to_owned()),
         base: "dc=example".to_owned(),
