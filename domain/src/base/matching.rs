@@ -6,6 +6,8 @@
 
 use std::borrow::Cow;
 
+use super::escapes;
+
 const RIGHT_TO_LEFT_OVERRIDE: char = '\u{202e}';
 
 /// For each variant without Markdown, the characters that count as spaces instead of being removed.
@@ -43,13 +45,13 @@ pub fn forms(text: &str) -> impl Iterator<Item = Cow<'_, str>> {
     std::iter::once(Cow::Borrowed(text)).chain(others.into_iter().map(Cow::Owned))
 }
 
-/// Up to eleven variants of a text: without invisible characters, also without escapes or without Markdown and repeated
-/// whitespace, the same in display order, and any hidden ASCII. Each character keeps its tag, such as its position in
-/// the original.
+/// Up to sixteen variants of a text: without invisible characters, also without escapes or without Markdown and repeated
+/// whitespace, the same in display order and after decoding, and any hidden ASCII. Each character keeps its tag, such as
+/// its position in the original.
 pub fn variants<T: Clone>(chars: &[(char, T)]) -> Vec<Vec<(char, T)>> {
     let displayed = chars.iter().any(|(c, _)| *c == RIGHT_TO_LEFT_OVERRIDE).then(|| in_display_order(chars));
-    let mut all = Vec::new();
-    for chars in std::iter::once(chars).chain(displayed.as_deref()) {
+    let (decoded, mut all) = (escapes::decode(chars), Vec::new());
+    for chars in std::iter::once(chars).chain(displayed.as_deref()).chain(decoded.as_deref()) {
         let visible: Vec<_> = chars.iter().filter(|(c, _)| !is_invisible(*c)).cloned().collect();
         let unescaped = without_escapes(&visible);
         all.push(visible);
@@ -74,13 +76,13 @@ const fn is_markdown(c: char) -> bool {
     matches!(c, '*' | '_' | '~' | '`' | '[' | ']' | '\\')
 }
 
-/// Whether a text has no Markdown, invisible characters or unusual whitespace, and so no variants. It must be fast,
-/// since content rules run it on every message.
+/// Whether a text has no Markdown, escapes, invisible characters or unusual whitespace, and so no variants. It must be
+/// fast, since content rules run it on every message.
 fn is_plain(text: &str) -> bool {
     const SPECIAL: [bool; 256] = {
         let (mut table, mut byte) = ([false; 256], 0_u8);
         while byte.is_ascii() {
-            table[byte as usize] = byte.is_ascii_control() || is_markdown(byte as char);
+            table[byte as usize] = byte.is_ascii_control() || is_markdown(byte as char) || matches!(byte, b'%' | b'+');
             byte += 1;
         }
         table
@@ -163,6 +165,20 @@ mod tests {
         assert!(is_plain("Lunch (at 12:30)?") && is_plain("Grüße, 東京"));
         for text in ["Lunch?", "", "**", "\u{200b}"] {
             assert_eq!(forms(text).count(), 1, "{text:?}");
+        }
+    }
+
+    #[test]
+    fn json_and_url_escapes_are_decoded() {
+        for (typed, seen) in [
+            (r#""Card:\n4111\t1111""#, "\"Card: 4111 1111\""),
+            (r"a\\nb", "a\nb"),
+            (r"fal\u0007con", "falcon"),
+            ("https://x.example/Project%20Falcon", "https://x.example/Project Falcon"),
+            ("https://x.example/c++?q=Zo%C3%AB+M 1+1", "https://x.example/c++?q=Zoë M 1+1"),
+            ("100%25%20sure %C3 %zz %", "100% sure %C3 %zz %"),
+        ] {
+            assert!(forms(typed).any(|form| form == seen), "{typed:?}");
         }
     }
 }

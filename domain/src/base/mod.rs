@@ -2,6 +2,7 @@
 
 mod added_slot;
 pub mod bug;
+mod escapes;
 pub(crate) mod hook_url;
 pub mod ids;
 pub mod kind;

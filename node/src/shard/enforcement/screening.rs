@@ -40,15 +40,18 @@ impl ShardHandle {
     ) -> Result<Option<String>, StoreError> {
         let Some(screen) = self.rules.screen() else { return Ok(None) };
         let Some(room) = item.action.place().filter(|_| Screen::applies_to(&item.action)) else { return Ok(None) };
-        // Members see the host of a webhook's URL, and under a wildcard target its creator chooses the host.
-        let found = match content.url.as_ref().and_then(|url| url.parse::<HookUrl>().ok()) {
-            Some(url) => screen.find(&Content { host: Some(url.authority()), ..content.clone() }),
+        // Members see the host of a webhook's URL, and its receiver gets all of it.
+        let url = content.url.as_ref().and_then(|url| url.parse::<HookUrl>().ok());
+        let found = match &url {
+            Some(url) => {
+                screen.find(&Content { host: Some(url.authority()), text: content.url.clone(), ..content.clone() })
+            }
             None => screen.find(content),
         };
         if !found.is_empty() {
             let writer = self.rules.segments_of(&[item.actor])?[0];
             let matters = |readers| screen.evaluate(&found, writer, readers).is_some();
-            let readers = match Screen::has_open_audience(&item.action) {
+            let readers = match url.is_some() || Screen::has_open_audience(&item.action) {
                 true => Segments::ANYBODY,
                 false => self.room_policy.current_occupancy(&self.rules, rows, epoch, room, matters)?,
             };
