@@ -9,11 +9,11 @@ use hansard_proto::v1::{
     Credential, Deed, DigestSettings, EndCredentialRequest, EndCredentialResponse, FindPeopleRequest,
     FindPeopleResponse, GetAccountRequest, GetAccountResponse, InviteGuestRequest, InviteGuestResponse,
     ListActsRequest, ListActsResponse, ListCredentialsRequest, ListCredentialsResponse, ListGroupMembersRequest,
-    ListGroupMembersResponse, ListGroupsRequest, ListGroupsResponse, Person, PersonStatus, RefuseActRequest,
-    RefuseActResponse, SetAbsenceRequest, SetAbsenceResponse, SetAccountEndRequest, SetAccountEndResponse,
-    SetBotOwnerRequest, SetBotOwnerResponse, SetDigestRequest, SetDigestResponse, SetOfficer, SetOperator,
-    SetPersonActiveRequest, SetPersonActiveResponse, SetProfileRequest, SetProfileResponse, SetSettingsRequest,
-    SetSettingsResponse, SetStatusRequest, SetStatusResponse, deed,
+    ListGroupMembersResponse, ListGroupsRequest, ListGroupsResponse, OffboardPersonRequest, OffboardPersonResponse,
+    Person, PersonStatus, RefuseActRequest, RefuseActResponse, SetAbsenceRequest, SetAbsenceResponse,
+    SetAccountEndRequest, SetAccountEndResponse, SetBotOwnerRequest, SetBotOwnerResponse, SetDigestRequest,
+    SetDigestResponse, SetOfficer, SetOperator, SetPersonActiveRequest, SetPersonActiveResponse, SetProfileRequest,
+    SetProfileResponse, SetSettingsRequest, SetSettingsResponse, SetStatusRequest, SetStatusResponse, deed,
 };
 use prost_types::Timestamp;
 use sha2::{Digest, Sha256};
@@ -227,6 +227,13 @@ impl Client {
         let response: SetAccountEndResponse =
             self.call("hansard.v1.OperatorService/SetAccountEnd", &request, Some(&request.request_id)).await?;
         required(response.person, "person")
+    }
+
+    /// For operators: deactivates a user, and returns what they leave behind. A dry run changes nothing.
+    pub async fn offboard(&self, person: &str, dry_run: bool) -> Result<OffboardPersonResponse, ClientError> {
+        let request =
+            OffboardPersonRequest { request_id: self.request_id().to_string(), person: person.to_owned(), dry_run };
+        self.call("hansard.v1.OperatorService/OffboardPerson", &request, Some(&request.request_id)).await
     }
 
     /// For operators: deactivates or reactivates a user.

@@ -378,7 +378,12 @@ impl Core {
                     Err(_) => state.follow_ended(&refusal.room, Some(&status)),
                 }
             }
-            Frame::Reply(reply) => state.reply(reply.id, reply.outcome),
+            Frame::Reply(reply) => {
+                if reply.provisional {
+                    self.provisional.report_call();
+                }
+                state.reply(reply.id, reply.outcome);
+            }
             Frame::Event(event) => {
                 let pause = state.follows.event(event);
                 state.send_frame(pause);

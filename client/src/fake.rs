@@ -164,7 +164,7 @@ impl Fake {
             }
             _ => reply::Outcome::Status(status::new(Code::Unimplemented, "METHOD_UNKNOWN", "no such call")),
         };
-        Frame::Reply(Reply { id: call.id, outcome: Some(outcome) })
+        Frame::Reply(Reply { id: call.id, provisional: false, outcome: Some(outcome) })
     }
 
     /// Returns the frames that a follow has not received yet.

@@ -64,6 +64,7 @@ pub(crate) struct Provisional {
     is_empty: watch::Sender<bool>,
     /// Created only for the first subscriber, because a load test holds very many clients.
     settlements: std::sync::OnceLock<broadcast::Sender<Settlement>>,
+    on_call: std::sync::OnceLock<Box<dyn Fn() + Send + Sync>>,
 }
 
 #[derive(Default)]
@@ -85,8 +86,19 @@ struct Room {
 }
 
 impl Provisional {
+    pub(crate) fn report_call(&self) {
+        if let Some(callback) = self.on_call.get() {
+            callback();
+        }
+    }
+
     pub(crate) fn new() -> Self {
-        Self { state: Mutex::default(), is_empty: watch::Sender::new(true), settlements: Default::default() }
+        Self {
+            state: Mutex::default(),
+            is_empty: watch::Sender::new(true),
+            settlements: Default::default(),
+            on_call: Default::default(),
+        }
     }
 
     fn lock(&self) -> MutexGuard<'_, State> {
@@ -165,6 +177,12 @@ impl Provisional {
 }
 
 impl Client {
+    /// Sets the function that runs before a call returns, if its change is stored at only one site so far. The function
+    /// must not use the client. Only the first function that is set takes effect.
+    pub fn on_provisional_call(&self, callback: impl Fn() + Send + Sync + 'static) {
+        self.core().provisional.on_call.get_or_init(|| Box::new(callback));
+    }
+
     /// Returns whether a message had a provisional ack and is not settled yet. See [`Client::settlements`].
     pub fn is_provisional(&self, receipt: &Receipt) -> bool {
         let state = self.core().provisional.lock();

@@ -50,7 +50,8 @@ pub const LEVELS: &[Level] = &[
     Level {
         release: Release { major: 0, minor: 5 },
         summary: "layout changes that can be cancelled or undone; homes and sites of named shards; shards that are \
-             declared lost; backups of reachable shards; restores that keep offices and homes",
+             declared lost; backups of reachable shards; restores that keep offices and homes; \
+                  offboarding; second factors; former groups and zones in information barriers",
     },
     // The next level goes here. Its features either say `since 6` in their table, or check the current level.
 ];
@@ -187,6 +188,15 @@ pub const RESTORED_HOMES: u64 = 5;
 /// The first level at which additions and decommissions can be cancelled, a shard's home and sites can change, and an
 /// office can be closed.
 pub const REVERSIBLE_LAYOUT: u64 = 5;
+
+/// The first level at which delegated credentials end with their source, and `meta` keeps users' former groups and zones.
+pub const WITHDRAWN_ACCESS: u64 = 5;
+
+/// The first level with a second factor for passwords.
+pub const SECOND_FACTOR: u64 = 5;
+
+/// The first level at which the URL of an upload does not contain the file's key.
+pub const UPLOAD_SECRET: u64 = 5;
 
 /// The newest level that this program supports.
 pub const NEWEST: u64 = LEVELS.len() as u64;

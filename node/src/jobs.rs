@@ -10,6 +10,7 @@ use futures_util::future::BoxFuture;
 use hansard_runtime::{Job, net::RELAY_PERIOD};
 use tokio::task::JoinHandle;
 
+use crate::bots;
 use crate::{
     branches::rejoin,
     checkpoints::{gather, keys},
@@ -246,6 +247,12 @@ const TABLE: &[Row] = &[
         purpose: "detects that the disk hangs or is very slow",
         period: |_| Some(disk_health::PERIOD),
         start: Start::Spawn(|node| Box::pin(async move { disk_health::run(&node.member).await })),
+    },
+    Row {
+        name: "bot-access",
+        purpose: "removes bots whose owner has lost access to a room, in each shard that this node begins to lead",
+        period: |_| Some(bots::PERIOD),
+        start: Start::Spawn(|node| Box::pin(async move { bots::run(&node).await })),
     },
     Row {
         name: "failure-detector",

@@ -9,6 +9,7 @@
 
 mod applied;
 mod backup_barrier;
+mod bots;
 mod branches;
 mod checkpoints;
 mod clocks;

@@ -46,34 +46,34 @@ macro_rules! with_methods {
             MarkReadRequest: Chat, Small, Router;
             ListUnreadRequest: Chat, List, Shards;
             SyncRoomsRequest: Chat, List, ShardByShard(rooms: SyncedRoom by id);
-            ListThreadRequest: Chat, Page, Room, texts;
+            ListThreadRequest: Chat, Page, Room;
             PinMessageRequest: Chat, Small, Router;
             RemoveLinkPreviewsRequest: Chat, Small, Router;
-            ListPinsRequest: Chat, Page, Room, texts;
-            ListMentionsRequest: Chat, Page, NewestFirst(mentions: Mention by time), texts;
+            ListPinsRequest: Chat, Page, Room;
+            ListMentionsRequest: Chat, Page, NewestFirst(mentions: Mention by time);
             SaveMessageRequest: Chat, Small, Router;
-            ListSavedRequest: Chat, Page, NewestFirst(messages: SavedMessage by saved), texts;
+            ListSavedRequest: Chat, Page, NewestFirst(messages: SavedMessage by saved);
             ReadAsOfRequest: Chat, Page, Router;
             CheckCommitsRequest: Chat, Small, Room;
-            ListReactionsRequest: Chat, Page, Room, texts;
+            ListReactionsRequest: Chat, Page, Room;
             MarkUnreadRequest: Chat, Small, Router;
-            ListInboxRequest: Chat, Page, NewestFirst(mentions: Mention by time), texts;
+            ListInboxRequest: Chat, Page, NewestFirst(mentions: Mention by time);
             MarkRepliesReadRequest: Chat, Small, Router;
             MarkMentionReadRequest: Chat, Small, Router;
-            ListFilesRequest: Chat, Page, Room, texts;
+            ListFilesRequest: Chat, Page, Room;
             ScheduleMessageRequest: Chat, Small, Router;
             CancelScheduledRequest: Chat, Small, Router;
-            ListScheduledRequest: Chat, Page, NewestFirst(messages: ScheduledMessage by scheduled), texts;
+            ListScheduledRequest: Chat, Page, NewestFirst(messages: ScheduledMessage by scheduled);
             SaveDraftRequest: Chat, Small, Router;
-            ListDraftsRequest: Chat, Page, NewestFirst(drafts: SavedDraft by saved), texts;
+            ListDraftsRequest: Chat, Page, NewestFirst(drafts: SavedDraft by saved);
             AskAcknowledgementRequest: Chat, Small, Router;
             AcknowledgeRequest: Chat, Small, Router;
             ListAcknowledgementRequestsRequest: Chat, List, Room;
             ListAcknowledgementsRequest: Chat, List, Room;
-            ListUnacknowledgedRequest: Chat, Page, NewestFirst(requests: AcknowledgementRequest by asked), texts;
+            ListUnacknowledgedRequest: Chat, Page, NewestFirst(requests: AcknowledgementRequest by asked);
             RemindUnacknowledgedRequest: Chat, Small, Router;
             FollowThreadRequest: Chat, Small, Router;
-            ListFollowedThreadsRequest: Chat, Page, NewestFirst(threads: FollowedThread by time), texts;
+            ListFollowedThreadsRequest: Chat, Page, NewestFirst(threads: FollowedThread by time);
             GetCallSettingsRequest: Chat, Small, Router;
             StartCallRequest: Chat, Small, Router;
             JoinCallRequest: Chat, Small, Router;
@@ -128,7 +128,7 @@ macro_rules! with_methods {
             SubscribePushRequest: Unrestricted, Small, Router;
             UnsubscribePushRequest: Unrestricted, Small, Router;
             TestPushRequest: Unrestricted, Small, Router;
-            ListNotificationsRequest: Chat, Page, NewestFirst(notifications: Notification by time), texts;
+            ListNotificationsRequest: Chat, Page, NewestFirst(notifications: Notification by time);
             GetQuietTimesRequest: Chat, Small, Room;
 
             // SearchService
@@ -176,10 +176,10 @@ macro_rules! with_methods {
             AskScopeRequest: Unrestricted, Small, Router;
             EndScopeRequest: Unrestricted, Small, Router;
             ListScopesRequest: Unrestricted, LongList, Meta;
-            ListScopedRoomsRequest: Unrestricted, Page, Shards, texts;
-            ListTalkRequest: Unrestricted, Page, Room, texts;
-            ListVersionsRequest: Unrestricted, Page, Room, texts;
-            AuditAcknowledgementsRequest: Unrestricted, List, Room, texts;
+            ListScopedRoomsRequest: Unrestricted, Page, Shards;
+            ListTalkRequest: Unrestricted, Page, Room;
+            ListVersionsRequest: Unrestricted, Page, Room;
+            AuditAcknowledgementsRequest: Unrestricted, List, Room;
             ListDeedsRequest: Unrestricted, LongList, Meta;
             PlaceHoldRequest: Unrestricted, Small, Router;
             LiftHoldRequest: Unrestricted, Small, Router;
@@ -205,7 +205,7 @@ macro_rules! with_methods {
             ListRecordHashesRequest: Unrestricted, List, Shards;
             ListSignersRequest: Unrestricted, List, Meta;
             ListNamesRequest: Unrestricted, LongList, Meta;
-            ListReviewsRequest: Unrestricted, Page, Shards, texts;
+            ListReviewsRequest: Unrestricted, Page, Shards;
             DecideReviewRequest: Unrestricted, Small, Router;
 
             // OperatorService
@@ -219,6 +219,7 @@ macro_rules! with_methods {
             ListBusiestRequest: Operate, List, Shards;
             SetAccountEndRequest: Operate, Small, Router;
             InviteGuestRequest: Operate, Small, Router;
+            OffboardPersonRequest: Operate, LongList, Shards;
 
             // ImportService
             RequestImportRequest: Operate, Small, Router;
@@ -240,6 +241,32 @@ pub const BATCHED_READS: u32 = 5;
 /// The maximum size of a gRPC or HTTP request that carries a picture or a policy. It is enough for 10,000 groups with
 /// names of 100 characters.
 const LARGE_REQUEST_BYTES: usize = 1 << 20;
+
+/// The response header of a plain gRPC or HTTP call whose change is stored at only one site so far.
+pub const PROVISIONAL_HEADER: &str = "hansard-provisional";
+
+impl crate::cluster::v1::node_call::Call {
+    /// Whether the call asks a shard or `meta` to commit something for a user.
+    pub const fn is_change(&self) -> bool {
+        match self {
+            Self::LookAtSent(params) => params.redact,
+            Self::ResolvePerson(params) => !params.only_known,
+            Self::Propose(_)
+            | Self::Claim(_)
+            | Self::ChangeMeta(_)
+            | Self::Operate(_)
+            | Self::AskReview(_)
+            | Self::EnterBranch(_)
+            | Self::ReuseRoom(_)
+            | Self::EraseContents(_)
+            | Self::Quarantine(_)
+            | Self::ClaimConversation(_)
+            | Self::ImportRoom(_)
+            | Self::ImportItems(_) => true,
+            _ => false,
+        }
+    }
+}
 
 /// The request of a unary method, as the `.proto` files declare it.
 pub trait Unary: Message + Name + Default + Clone + 'static {
@@ -302,11 +329,9 @@ pub struct Flags {
     pub policy: bool,
     /// The request carries a picture, and may be larger than a frame.
     pub picture: bool,
-    /// The node's response contains user-written content, which a bot without an owner may not read.
-    pub texts: bool,
 }
 
-const NO_FLAGS: Flags = Flags { before_notice: false, policy: false, picture: false, texts: false };
+const NO_FLAGS: Flags = Flags { before_notice: false, policy: false, picture: false };
 
 macro_rules! rows {
     ($($request:ident: $scope:ident, $weight:ident, $place:ident $(($($list:tt)*))? $(, $flag:ident)*;)*) => {

@@ -107,6 +107,8 @@ pub fn response_kib(call: &Call) -> u32 {
         | Call::ReadRecordCheckpoint(_)
         | Call::TakeTurn(_)
         | Call::CountGuess(_)
+        | Call::CopyGuess(_)
+        | Call::RecordOffboarding(_)
         | Call::CountLeavers(_) => 0,
     }
 }

@@ -112,6 +112,7 @@ fn call_and_reply_frames_match_golden_files() {
     let call = v1::Call { id: 7, method: "hansard.v1.RoomService/CreateRoom".into(), body: Some(any::pack(&create)) };
     check("call", &client_frame(v1::connect_request::Frame::Call(call)));
     let failed = v1::Reply {
+        provisional: false,
         id: 7,
         outcome: Some(v1::reply::Outcome::Status(status::new(
             tonic::Code::Unimplemented,
@@ -121,6 +122,7 @@ fn call_and_reply_frames_match_golden_files() {
     };
     check("reply_status", &server_frame(v1::connect_response::Frame::Reply(failed)));
     let done = v1::Reply {
+        provisional: false,
         id: 7,
         outcome: Some(v1::reply::Outcome::Body(any::pack(&v1::MarkReadResponse { seq: 3, provisional: false }))),
     };

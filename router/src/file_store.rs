@@ -31,6 +31,8 @@ pub(crate) struct Store {
     pub(crate) downloads: TransferSlots,
     /// Serialises the creation of each user's uploads, so that they are counted correctly.
     pub(crate) creation_locks: Shares<PersonId>,
+    /// The cluster's secret, from which the keys of uploads are derived.
+    pub(crate) upload_secret: std::sync::OnceLock<Vec<u8>>,
 }
 
 /// Limits the concurrent transfers in one direction, in total and per user.
@@ -71,7 +73,14 @@ impl Store {
                 }
             });
         }
-        Ok(Some(Self { stores, max_bytes: config.files_max_bytes, uploads, downloads, creation_locks }))
+        Ok(Some(Self {
+            stores,
+            max_bytes: config.files_max_bytes,
+            uploads,
+            downloads,
+            creation_locks,
+            upload_secret: Default::default(),
+        }))
     }
 
     /// Returns the store for a room that is confined to these sites, or the default store if there are none.

@@ -17,6 +17,7 @@ use tokio::task::JoinSet;
 use tokio::time::Instant;
 
 use crate::edge::Edge;
+use crate::files::upload_id;
 use crate::{grpc, http, links};
 
 /// How often the router checks its own state.
@@ -94,6 +95,12 @@ const JOBS: &[Row] = &[
         purpose: "informs sessions when a profile that they have read changes",
         period: None,
         start: deliver_profile_changes,
+    },
+    Row {
+        name: "upload-secret",
+        purpose: "if there is a file store, fetches the secret for the keys of uploads; finishes once it has it",
+        period: Some(upload_id::SECRET_PERIOD),
+        start: |inputs| Box::pin(upload_id::fetch_secret(inputs.edge.clone())),
     },
 ];
 

@@ -86,6 +86,7 @@ pub(super) async fn list(args: ListArgs) -> Result<()> {
             CredentialKind::Token => "token",
             CredentialKind::Password => "password",
             CredentialKind::Passkey => "passkey",
+            CredentialKind::Totp => "second factor",
             CredentialKind::Invitation => "invitation",
             CredentialKind::Unspecified => "",
         };

@@ -7,7 +7,7 @@ use serde_json::json;
 
 use crate::{
     caller::{Caller, METHODS, in_days},
-    harness::{Cluster, ExtraRouter, Hook, Receiver, eventually, request_id},
+    harness::{Cluster, ExtraRouter, Hook, Receiver, eventually, hansard, request_id},
     policy::{BARRIER_POLICY, activate_policy, provision_groups},
 };
 
@@ -158,6 +158,7 @@ const CALLS: &[(&str, &str)] = &[
     ("OperatorService/ListBusiest", r#"{}"#),
     ("OperatorService/SetAccountEnd", r#"{"person":"BOB","ends":"SOON"}"#),
     ("OperatorService/InviteGuest", r#"{"invitation":{"secretHash":"HASH"},"accountEnds":"SOON"}"#),
+    ("OperatorService/OffboardPerson", r#"{"person":"BOB"}"#),
     ("PersonService/GetPeople", r#"{"ids":["BOB"]}"#),
     ("PersonService/ResolvePerson", r#"{"subject":"nobody-has-this-name","onlyKnown":true}"#),
     ("PersonService/ListPeople", r#"{}"#),
@@ -251,7 +252,6 @@ member, ListFollowedThreads: id text later-reply
 member, GetRoom: later-topic later-name
 member, ListRooms: id later-topic later-name
 member, SearchMessages: id text reply later-text later-reply later-edit
-ex-employee's bot, ListHooks: later-command
 ex-employee's bot, SyncRooms: id later-name
 ex-employee's bot, GetRoom: later-name
 ex-employee's bot, ListRooms: id later-name
@@ -266,6 +266,9 @@ left, ListHistory: text reply
 left, ListThread: text reply
 left, ReadAsOf: text reply
 ";
+
+const OPEN_TO_OWNERLESS_BOTS: &str = "GetAccount GetNotice GetClusterStatus SendMessage ListHistory MarkRead ListUnread \
+SyncRooms ReadAsOf CheckCommits GetCallSettings GetPeople GetRoom ListRooms LeaveRoom";
 
 /// The values of the placeholders in [`CALLS`].
 struct Placeholders {
@@ -418,4 +421,39 @@ async fn every_method_reveals_only_what_the_access_matrix_allows() {
     }
     assert!(!ann.history_contains(&here.room, "hook_rotated") && !ann.history_contains(&here.room, "hook_resumed"));
     assert_eq!(list_hooks(), hooks, "no other user has changed the room's webhooks");
+
+    let succeeds = |call: &&(&str, &str)| call_method(&leas_bot, **call, &here).starts_with('2');
+    let open: Vec<&str> = CALLS.iter().filter(succeeds).map(|(method, _)| method.split('/').nth(1).unwrap()).collect();
+    assert_eq!(open.join(" "), OPEN_TO_OWNERLESS_BOTS);
+    assert_each_denial_is_recorded(&cluster, &here).await;
+}
+
+/// Calls each method as a new user, and finds every user who was denied access in the audit log.
+async fn assert_each_denial_is_recorded(cluster: &Cluster, here: &Placeholders) {
+    let mut denied = Vec::new();
+    for (number, call) in CALLS.iter().enumerate() {
+        let stranger = Caller::new(cluster, &format!("stranger{number}"));
+        let response = call_method(&stranger, *call, here);
+        if response.starts_with("403") || response.contains("ROOM_UNKNOWN") {
+            denied.push((call.0, stranger.id));
+        }
+    }
+    assert!(denied.len() > CALLS.len() / 2, "{denied:?}");
+    let folder = tempfile::tempdir().unwrap();
+    eventually("every denial is recorded", || {
+        let mut export = hansard();
+        export
+            .args(["worker", "export", "--config"])
+            .arg(cluster.data().join("dev/worker.toml"))
+            .arg("--folder")
+            .arg(folder.path());
+        assert!(export.output().unwrap().status.success());
+        let files = std::fs::read_dir(folder.path()).unwrap().map(|file| file.unwrap().path());
+        let log: String = files.filter_map(|path| std::fs::read_to_string(path).ok()).collect();
+        let refusals: String = log.lines().filter(|line| line.contains(r#""kind":"refused""#)).collect();
+        denied.retain(|(_, id)| !refusals.contains(id));
+        eprintln!("not recorded yet: {denied:?}");
+        denied.is_empty()
+    })
+    .await;
 }

@@ -128,8 +128,7 @@ async fn bot_of_deactivated_owner_can_post_but_not_read() {
     assert!(cluster.run("alice", 0, &["people", "ownerless", "--output", "json"]).contains(&bot.id));
     let give = |owner: &Caller| alice.refusal("AccountService/SetBotOwner", json!({"bot": bot.id, "owner": owner.id}));
     assert_eq!((give(&alice), give(&ann)), ("ABOUT_YOU".to_owned(), String::new()));
-    eventually("the bot can read again", || {
-        bot.call("MessageService/ListHistory", json!({"room": room})).1.to_string().contains("falcon")
-    })
-    .await;
+    assert!(!bot.refusal("MessageService/ListHistory", json!({"room": room})).is_empty(), "the old token is revoked");
+    let token = cluster.run("ann", 0, &["token", "create", "notes", "--for", &bot.id]).trim().to_owned();
+    assert!(Caller { token, ..bot }.history_contains(&room, "falcon"));
 }

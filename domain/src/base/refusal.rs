@@ -193,7 +193,7 @@ refusals! {
     AboutYou = 130, "ABOUT_YOU", PermissionDenied, "this request concerns you, so another operator or records officer must decide it";
     SecondPerson = 131, "SECOND_PERSON", FailedPrecondition, "approval by a second operator is required and has been requested (see `hansard operator acts`): try again after it is approved";
     AskerGone = 132, "ASKER_GONE", FailedPrecondition, "the requester is no longer an operator or records officer: refuse the request, and submit a new one if it is still needed";
-    OwnerGone = 133, "OWNER_GONE", PermissionDenied, "this bot's owner is deactivated, so the bot can post but not read: ask an operator to assign a new owner with `hansard people owner`";
+    OwnerGone = 133, "OWNER_GONE", PermissionDenied, "this bot's owner is deactivated, so the bot can only post in its rooms: ask an operator to assign a new owner with `hansard people owner`";
     LongAgo = 134, "LONG_AGO", PermissionDenied, "an operator can list a user's activity for the last day only: older activity requires a case and an approved scope that names the user (`hansard audit scope give`)";
     OfficeAnswers = 155, "OFFICE_ANSWERS", FailedPrecondition, "most of this office's nodes are reachable, so it cannot be failed over: decommission the lost nodes instead";
     NothingToRescue = 156, "NOTHING_TO_RESCUE", FailedPrecondition, "this site has no nodes, or its failover is already in progress: see `hansard cluster status`";

@@ -164,7 +164,8 @@ fn subscribed_author<R: Rows>(rows: &R, hook: &Hook, entry: &Entry) -> Result<Op
     Ok(is_subscribed.then_some(entry.actor))
 }
 
-fn all_in<R: Rows>(rows: &R, room: RoomId) -> Result<Vec<Hook>, R::Error> {
+/// Returns a room's webhooks, without an access check.
+pub fn all_in<R: Rows>(rows: &R, room: RoomId) -> Result<Vec<Hook>, R::Error> {
     let mut hooks = Vec::new();
     for prefix in [false, true].map(|is_outbound| keys::hooks_of(is_outbound, room)) {
         hooks.extend(scan(rows, &prefix, &prefix, MAX_HOOKS)?);

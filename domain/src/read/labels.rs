@@ -33,18 +33,23 @@ pub(super) fn content(row: &EventRow) -> Content {
     }
 }
 
-/// Returns the authors of a room's name and topic at `head`. Each is `None` if `reader` saw it being set as a member.
+/// Returns the authors of a room's name and topic at `head`, with the earliest time at which they may have written
+/// them. Each is `None` if `reader` saw it being set as a member.
 pub fn unseen_authors<R: Rows>(
     rows: &R,
     id: RoomId,
     head: u64,
     reader: PersonId,
-) -> Result<[Option<PersonId>; 2], R::Error> {
+) -> Result<[Option<(PersonId, i64)>; 2], R::Error> {
     let Some(room) = super::room(rows, id)? else { return Ok([None; 2]) };
     let member = super::member(rows, id, reader)?;
     let unseen = |seq: u64| {
         let is_seen = member.as_ref().is_some_and(|member| member.sees(seq));
-        Ok(event(rows, id, seq)?.filter(|row| !is_seen || row.actor == PersonId::SYSTEM).as_ref().map(author))
+        let row = event(rows, id, seq)?.filter(|row| !is_seen || row.actor == PersonId::SYSTEM);
+        // A restated or imported label is older than its entry.
+        Ok(row.map(|row| {
+            (author(&row), if row.actor == PersonId::SYSTEM || row.is_imported() { 0 } else { row.time_us })
+        }))
     };
     Ok([unseen(room.settings.name_seq.filter(|seq| *seq <= head).unwrap_or(1))?, unseen(room.topic_seq)?])
 }

@@ -1,5 +1,7 @@
 //! The members of a room.
 
+use std::collections::BTreeMap;
+
 use crate::base::ids::{PersonId, RoomId};
 use crate::base::kind::Kind;
 use crate::base::refusal::Refusal;
@@ -96,6 +98,31 @@ pub fn all_memberships<R: Rows>(rows: &R, id: RoomId) -> Result<Memberships, R::
         true
     })?;
     Ok(all)
+}
+
+/// The maximum number of entries that [`was_any_present`] reads.
+const MAX_SEARCHED_ENTRIES: usize = 100_000;
+
+/// Whether any of these users was in the room before the time that is given for them. The answer is also yes if the room
+/// is too large to rule that out.
+pub fn was_any_present<R: Rows>(rows: &R, id: RoomId, users: &BTreeMap<PersonId, i64>) -> Result<bool, R::Error> {
+    for (user, until_us) in users {
+        let Some(member) = super::member(rows, id, *user)? else { continue };
+        let joined = events::event(rows, id, member.since)?;
+        if !member.was_admitted() || joined.is_none_or(|row| row.time_us < *until_us || row.is_imported()) {
+            return Ok(true);
+        }
+    }
+    // A membership shows only when the user last joined.
+    let Some(latest_us) = users.values().max() else { return Ok(false) };
+    let (mut found, mut visited) = (false, 0);
+    events::visit(rows, id, (1, u64::MAX), false, &mut |_, row| {
+        visited += 1;
+        let is_early = |user: PersonId| users.get(&user).is_some_and(|until_us| row.time_us < *until_us);
+        found = visited > MAX_SEARCHED_ENTRIES || is_early(row.actor) || row.person.is_some_and(is_early);
+        !found && row.time_us < *latest_us
+    })?;
+    Ok(found)
 }
 
 /// A position in a room's history, for [`changed_memberships`].

@@ -4,7 +4,7 @@
 use crate::base::ids::{PersonId, RoomId};
 use crate::base::kind::Kind;
 use crate::base::refusal::Refusal;
-use crate::level::{ADDED_SHARDS, FIRST, REJOIN_CONSENT, TWO_PERSON_RULE};
+use crate::level::{ADDED_SHARDS, FIRST, REJOIN_CONSENT, TWO_PERSON_RULE, WITHDRAWN_ACCESS};
 use crate::model::member::Member;
 use crate::model::room::{Role, Room, Visibility};
 use crate::proposal::command::Action;
@@ -207,6 +207,9 @@ fn as_member(actor: PersonId, action: &Action, facts: &Facts<'_>) -> Result<Rule
         | Action::ScheduleWithToken { target, .. }
         | Action::ScheduleWithFiles { target, .. } => seen_message(member, target, facts).map(|_| RuleId::MembersSpeak),
         Action::Pin { target, .. } | Action::Unpin { target, .. } => pin(member, target, facts),
+        Action::EditMessage { target, .. } if facts.level >= WITHDRAWN_ACCESS && is_top_level(facts) => {
+            edit(actor, member, target, facts).and_then(|rule| room_settings::post(room, member).map(|_| rule))
+        }
         Action::EditMessage { target, .. } | Action::RemovePreviews { target, .. } => {
             edit(actor, member, target, facts)
         }
@@ -337,6 +340,10 @@ fn seen_message(member: &Member, target: u64, facts: &Facts<'_>) -> Result<Targe
 fn message(member: &Member, target: u64, facts: &Facts<'_>) -> Result<Target, Refusal> {
     let found = seen_message(member, target, facts)?;
     if found.redacted { Err(Refusal::TargetRedacted) } else { Ok(found) }
+}
+
+fn is_top_level(facts: &Facts<'_>) -> bool {
+    facts.target.is_some_and(|target| target.kind == Kind::Message)
 }
 
 /// Pins affect all members, so guests may not change them.

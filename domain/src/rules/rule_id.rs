@@ -48,7 +48,7 @@ pub enum RuleId {
     MembersSetNotify = 23,
     /// Approved contacts may communicate where the policy requires an approval.
     ContactsTalk = 25,
-    /// The policy separates the users.
+    /// The policy separates the users, or a bot's owner has lost access to the room.
     PolicySeparates = 26,
     /// The policy requires an approved contact. Appears only in refusals.
     ContactRequired = 27,

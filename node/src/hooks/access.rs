@@ -44,7 +44,7 @@ impl HookAccess {
         let has_access = read::hooks::has_access(rows, hook)?
             && self.is_active(&bot)
             && self.has_accepted_notice(&bot, hook)
-            && (!reads || self.has_owner_in_room(rows, &bot, hook)?);
+            && !(reads && self.is_orphaned(rows, hook)?);
         Ok(if !has_access {
             HookState::NoAccess
         } else if self.is_revoked(&bot, hook) {
@@ -84,11 +84,12 @@ impl HookAccess {
         !person.account.attributes.has(Attribute::Inactive) && self.deferred.epoch_of(person.person) != LOCKED_OUT
     }
 
-    /// Whether the bot's owner is an active member of the room. A removed user must not keep reading through a target.
-    fn has_owner_in_room(&self, rows: &ShardRows, bot: &PersonView, hook: &Hook) -> Result<bool, StoreError> {
-        let Some(owner) = bot.account.attributes.id(Attribute::Owner) else { return Ok(false) };
-        Ok(read::membership(rows, hook.room, owner)?.is_some_and(|member| member.is_current())
-            && self.account(owner)?.is_none_or(|owner| self.is_active(&owner)))
+    /// Whether the user who chose the webhook's URL and secret has lost access to its room, or no longer owns its bot.
+    pub(crate) fn is_orphaned(&self, rows: &ShardRows, hook: &Hook) -> Result<bool, StoreError> {
+        let owner = self.account(hook.id)?.and_then(|bot| bot.account.attributes.id(Attribute::Owner));
+        Ok(owner.is_some_and(|owner| owner != hook.creator)
+            || !read::membership(rows, hook.room, hook.creator)?.is_some_and(|member| member.is_current())
+            || self.account(hook.creator)?.is_some_and(|creator| !self.is_active(&creator)))
     }
 
     /// Applies the rule of routers for a program's token: the owner has accepted the notice, or the secret is older

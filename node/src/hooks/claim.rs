@@ -152,6 +152,7 @@ impl Selector {
         };
         // The reason for a deletion may have been written by a user other than the message's author.
         let mut writers = self.rules.segments_of(&[*author, entry.actor])?;
+        writers.push(self.rules.segments_since((entry.actor, entry.time_us))?);
         writers.dedup();
         if writers.into_iter().any(|writer| outbound.withholds(writer, &content)) {
             return Ok(None);

@@ -3,6 +3,7 @@
 use std::{collections::BTreeMap, fmt, sync::atomic::Ordering};
 
 use hansard_domain::meta::NodeState;
+use hansard_domain::meta::compliance::policy::last_exemption_us;
 use prometheus_client::{
     encoding::{DescriptorEncoder, EncodeMetric},
     metrics::{counter::ConstCounter, gauge::ConstGauge},
@@ -41,6 +42,15 @@ pub(super) fn encode(node: &ClusterMember, encoder: &mut DescriptorEncoder<'_>) 
     let now_us = node.seams.clock.now_us();
     let stopped = ConstGauge::new(view.throttled.values().filter(|ends_us| now_us < **ends_us).count() as i64);
     stopped.encode(encoder.encode_descriptor("node_accounts_stopped", help, None, kind)?)?;
+
+    let help = "When an active user last left a group to which a policy rule applies, in Unix seconds, or 0";
+    let left_us = node.host.meta().and_then(|meta| last_exemption_us(&meta.rows()).ok()).unwrap_or(0);
+    ConstGauge::new(left_us / 1_000_000).encode(encoder.encode_descriptor(
+        "node_policy_group_left_timestamp_seconds",
+        help,
+        None,
+        kind,
+    )?)?;
 
     let mut nearest: BTreeMap<&str, f64> = BTreeMap::new();
     for row in present().filter(|row| node.reachable(row.info.id)) {

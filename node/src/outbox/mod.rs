@@ -121,7 +121,7 @@ impl Outbox {
             let Proposed { seq, time_us, repeated, provisional } = proposed;
             if repeated || provisional || !state.lists {
                 let outcome = Some(Outcome::Proposed(proposed));
-                state.replies.push_back((NodeReply { id, outcome }, Some(permit)));
+                state.replies.push_back((NodeReply { id, outcome, ..NodeReply::default() }, Some(permit)));
                 return;
             }
             state.committed.calls.push(id);

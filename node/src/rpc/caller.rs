@@ -18,6 +18,8 @@ pub(crate) struct Principal {
     pub(super) person: PersonId,
     pub(super) operator: bool,
     pub(super) provision: bool,
+    /// Whether the caller is a bot that may only post.
+    pub(super) is_restricted: bool,
 }
 
 impl Principal {
@@ -26,14 +28,14 @@ impl Principal {
         if self.operator { Ok(()) } else { Err(refusals::refuse(node, self.person, Refusal::NotOperator).await) }
     }
 
-    /// Refuses a caller who is not an operator, without recording the refusal.
+    /// Refuses a caller who is not an operator, and leaves it to the router's dispatcher to record the refusal.
     pub(super) fn require_operator_unrecorded(self) -> Result<(), Status> {
         if self.operator { Ok(()) } else { Err(status::from_refusal(Refusal::NotOperator)) }
     }
 }
 
 impl From<Principal> for hansard_policy::Principal {
-    fn from(Principal { person, operator, provision }: Principal) -> Self {
+    fn from(Principal { person, operator, provision, .. }: Principal) -> Self {
         Self { person, operator, provision }
     }
 }
@@ -45,7 +47,7 @@ pub(super) fn no_principal() -> Status {
 pub(super) fn check(node: &Node, principal: &wire::Principal, view: &MetaView) -> Result<Principal, Status> {
     let person: PersonId = id_of_bytes("person", &principal.person)?;
     check_person(person, principal.epoch, view, &node.deferrals.waiting())?;
-    Ok(Principal { person, operator: principal.operator, provision: principal.provision })
+    Ok(Principal { person, operator: principal.operator, provision: principal.provision, is_restricted: false })
 }
 
 pub(super) fn check_person(

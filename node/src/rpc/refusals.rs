@@ -1,20 +1,42 @@
 //! Records refusals that were decided outside any room shard. They are stored in the user's home shard, through its
 //! leader.
 
+use std::cell::Cell;
 use std::{sync::Arc, time::Duration};
 
+use futures_util::FutureExt;
 use hansard_domain::{NodeId, PersonId, Refusal, ShardId, meta::ShardPlace};
 use hansard_proto::{cluster::v1 as wire, convert::bytes, status};
 use tonic::{Code, Status};
 
 use crate::{meta, shard::ProposeError, state::Node};
 
-/// How long to search for the home shard's leader. After that, the user gets the refusal even though it was not
-/// recorded.
+/// How long to search for the home shard's leader. After that, the router records the refusal later.
 const LEADER_SEARCH_TIMEOUT: Duration = Duration::from_secs(2);
 
 /// The delay between rounds of attempts.
 const RETRY_DELAY: Duration = Duration::from_millis(50);
+
+tokio::task_local! {
+    /// Whether the current call has recorded its refusal.
+    static IS_RECORDED: Cell<bool>;
+}
+
+/// Runs a call's handler, and returns whether it has recorded a refusal. The router records any other refusal.
+pub(super) fn track<T>(handler: impl Future<Output = T>) -> impl Future<Output = (T, bool)> {
+    IS_RECORDED.scope(Cell::new(false), handler.map(|result| (result, IS_RECORDED.with(Cell::get))))
+}
+
+/// Returns the status for a refusal that is already in the audit log.
+pub(super) fn recorded(reason: Refusal) -> hansard_proto::rpc::Status {
+    mark_recorded();
+    status::from_refusal(reason)
+}
+
+fn mark_recorded() {
+    // Calls from workers are not tracked.
+    let _ = IS_RECORDED.try_with(|is_recorded| is_recorded.set(true));
+}
 
 /// Records that a user's request was refused. Routers refuse and report most cases themselves, and this function covers
 /// the rest.
@@ -24,7 +46,7 @@ pub(super) async fn record(node: &Arc<Node>, person: PersonId, reason: Refusal) 
     let local_shard = view.shards_at(&node.member.local.site).next().filter(|_| meta::is_isolated(&node.member));
     let Some(home) = local_shard.or_else(|| view.home_of(person)) else { return };
     let why = match tokio::time::timeout(LEADER_SEARCH_TIMEOUT, record_at_leader(node, home, person, reason)).await {
-        Ok(Ok(())) => return,
+        Ok(Ok(())) => return mark_recorded(),
         Ok(Err(why)) => why,
         Err(_) => "timed out finding the shard's leader".to_owned(),
     };

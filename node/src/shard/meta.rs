@@ -20,6 +20,7 @@ pub struct MetaShard {
     replica: Replica,
     proposals: Proposals<MetaCommand>,
     view: watch::Receiver<Arc<MetaView>>,
+    guard: Arc<HomeGuard>,
 }
 
 impl Deref for MetaShard {
@@ -35,8 +36,8 @@ impl MetaShard {
     pub(super) fn start(guard: Arc<HomeGuard>, seams: Seams, view: watch::Receiver<Arc<MetaView>>) -> MetaShard {
         let replica = guard.replica.clone();
         let proposals = Proposals::start(&replica, seams, Arc::default(), guard.clone());
-        tokio::spawn(guard.release_responses());
-        MetaShard { replica, proposals, view }
+        tokio::spawn(guard.clone().release_responses());
+        MetaShard { replica, proposals, view, guard }
     }
 
     /// Proposes a command and waits until it is applied on this node, and so visible in `view`. A command that replicas
@@ -50,6 +51,13 @@ impl MetaShard {
         let outcome = self.proposals.propose(command, self.replica.inner.tuning.propose_timeout).await;
         failpoint::pass(Point::MetaAnswer);
         outcome
+    }
+
+    /// Whether a change that this replica has acknowledged is still stored at only one site.
+    pub(crate) fn is_provisional(&self) -> bool {
+        // This clears the mark if the second site has caught up.
+        self.guard.offsite_progress();
+        self.guard.provisional_index.is_provisional()
     }
 
     /// Transfers the leadership, and fails, as [`ShardHost::transfer_leader`](super::ShardHost::transfer_leader) does.

@@ -3,6 +3,7 @@
 mod directory_lockouts;
 mod eviction;
 pub(crate) mod mass_lockout;
+mod owners;
 mod password_attempts;
 mod refused_accesses;
 pub(crate) mod spam;

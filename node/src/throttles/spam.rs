@@ -23,6 +23,7 @@ use hansard_proto::convert::bytes;
 use tokio::sync::Mutex as Turn;
 use tokio::time::Instant;
 
+use super::owners::Owners;
 use crate::{
     member::ClusterMember,
     meta, office,
@@ -45,6 +46,7 @@ type Queue = Arc<Turn<()>>;
 /// The spam throttle's state: this node's observations, and the cluster-wide counts while this node leads `meta`.
 pub(crate) struct SpamThrottle {
     watch: Mutex<SenderTracker>,
+    owners: Owners,
     counts: Mutex<Counts>,
     queues: Mutex<HashMap<(PersonId, RoomId), Queue>>,
     /// The number of queues. While it is zero, the map need not be locked.
@@ -65,7 +67,7 @@ pub(crate) struct HeldMessage {
 impl Default for SpamThrottle {
     fn default() -> Self {
         let (watch, counts, queues, waiting) = Default::default();
-        Self { watch, counts, queues, waiting, started: Instant::now() }
+        Self { watch, owners: Owners::default(), counts, queues, waiting, started: Instant::now() }
     }
 }
 
@@ -91,7 +93,7 @@ pub(crate) fn check(
     if view.level() < ACCOUNTS {
         return None;
     }
-    let person = request.actor;
+    let person = throttle.owners.accountable(node, request.actor, now_s);
     let slowed = !view.throttled.is_empty() && view.is_throttled(person, node.seams.clock.now_us());
     let decision = throttle.watch.lock().check(person, room, &request.content, slowed, now_s);
     if decision == ThrottleDecision::Pass && throttle.waiting.load(Ordering::Acquire) == 0 {

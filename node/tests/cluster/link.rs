@@ -96,7 +96,7 @@ impl Link {
                 assert_eq!((calls.len(), calls.len()), (seqs.len(), times_us.len()), "lists of one length");
                 let committed = calls.into_iter().zip(seqs).zip(times_us).map(|((id, seq), time_us)| {
                     let proposed = wire::Proposed { seq, time_us, ..Default::default() };
-                    wire::NodeReply { id, outcome: Some(Outcome::Proposed(proposed)) }
+                    wire::NodeReply { id, outcome: Some(Outcome::Proposed(proposed)), ..Default::default() }
                 });
                 for reply in committed.chain(response.replies) {
                     if let Some(waiter) = of_waiting.lock().unwrap().remove(&reply.id) {

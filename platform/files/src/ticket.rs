@@ -3,7 +3,7 @@
 use std::fmt;
 use std::str::FromStr;
 
-use aws_lc_rs::rand;
+use aws_lc_rs::{hmac, rand};
 
 /// A file's id and key. The text form is both in hexadecimal, separated by a dot. `Debug` omits the key.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -22,6 +22,13 @@ impl Ticket {
         rand::fill(&mut ticket.id).expect("the system RNG works");
         rand::fill(&mut ticket.key).expect("the system RNG works");
         ticket
+    }
+
+    /// Returns the ticket of the same file, with a key that cannot be computed without `secret`.
+    #[must_use]
+    pub fn derive(&self, secret: &[u8]) -> Self {
+        let tag = hmac::sign(&hmac::Key::new(hmac::HMAC_SHA256, secret), &[&self.id[..], &self.key].concat());
+        Self { id: self.id, key: tag.as_ref().try_into().expect("SHA-256 has 32 bytes") }
     }
 }
 

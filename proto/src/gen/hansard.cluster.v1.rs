@@ -3953,7 +3953,7 @@ pub struct NodeCall {
     /// The request.
     #[prost(
         oneof = "node_call::Call",
-        tags = "10, 11, 12, 13, 14, 15, 16, 17, 18, 19, 20, 21, 22, 40, 41, 42, 43, 44, 45, 46, 47, 48, 49, 50, 51, 52, 53, 54, 60, 61, 62, 63, 64, 65, 66, 67, 70, 71, 72, 73, 75, 76, 77, 78, 87, 88, 90, 260, 161, 162, 220, 221, 222, 230, 270, 271, 280, 281, 282"
+        tags = "10, 11, 12, 13, 14, 15, 16, 17, 18, 19, 20, 21, 22, 40, 41, 42, 43, 44, 45, 46, 47, 48, 49, 50, 51, 52, 53, 54, 60, 61, 62, 63, 64, 65, 66, 67, 70, 71, 72, 73, 75, 76, 77, 78, 87, 88, 90, 260, 161, 162, 220, 221, 222, 230, 270, 271, 280, 281, 282, 283, 284"
     )]
     pub call: ::core::option::Option<node_call::Call>,
 }
@@ -4139,6 +4139,12 @@ pub mod node_call {
         /// Appends imported items to a room. Returns an ImportItemsResponse in `response`.
         #[prost(message, tag = "282")]
         ImportItems(super::ImportItems),
+        /// Repeats a `count_guess` at a node that may lead `meta` later.
+        #[prost(message, tag = "283")]
+        CopyGuess(super::CountGuess),
+        /// Records an offboarding as an audit event. For operators only.
+        #[prost(message, tag = "284")]
+        RecordOffboarding(super::RecordOffboarding),
     }
 }
 impl ::prost::Name for NodeCall {
@@ -4157,6 +4163,12 @@ pub struct NodeReply {
     /// The call's id.
     #[prost(uint64, tag = "1")]
     pub id: u64,
+    /// True if the call made a change that is stored at only one site so far.
+    #[prost(bool, tag = "300")]
+    pub provisional: bool,
+    /// True if the outcome is a refusal that the node has not recorded in the audit log.
+    #[prost(bool, tag = "301")]
+    pub unrecorded: bool,
     /// The outcome. The comments name the calls that each variant replies to.
     #[prost(
         oneof = "node_reply::Outcome",
@@ -5821,6 +5833,9 @@ pub struct CredentialPage {
     /// The credentials that exist.
     #[prost(message, repeated, tag = "1")]
     pub credentials: ::prost::alloc::vec::Vec<CredentialView>,
+    /// In a list of the caller's own credentials: true if the policy does not let them sign in with only a password.
+    #[prost(bool, tag = "2")]
+    pub second_factor_required: bool,
 }
 impl ::prost::Name for CredentialPage {
     const NAME: &'static str = "CredentialPage";
@@ -8579,6 +8594,23 @@ impl ::prost::Name for CheckHook {
     }
     fn type_url() -> ::prost::alloc::string::String {
         "/hansard.cluster.v1.CheckHook".into()
+    }
+}
+/// The audit event that concludes an offboarding.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct RecordOffboarding {
+    /// The user's id, and what they left behind.
+    #[prost(string, tag = "1")]
+    pub summary: ::prost::alloc::string::String,
+}
+impl ::prost::Name for RecordOffboarding {
+    const NAME: &'static str = "RecordOffboarding";
+    const PACKAGE: &'static str = "hansard.cluster.v1";
+    fn full_name() -> ::prost::alloc::string::String {
+        "hansard.cluster.v1.RecordOffboarding".into()
+    }
+    fn type_url() -> ::prost::alloc::string::String {
+        "/hansard.cluster.v1.RecordOffboarding".into()
     }
 }
 /// Generated client implementations.

@@ -1167,6 +1167,10 @@ pub struct Reply {
     /// The call's id.
     #[prost(uint64, tag = "1")]
     pub id: u64,
+    /// True if the call made a change that is stored at only one site so far. Repeat it with the same request id until this
+    /// is false. Plain gRPC and HTTP calls get the header `hansard-provisional: true` instead.
+    #[prost(bool, tag = "4")]
+    pub provisional: bool,
     /// The outcome.
     #[prost(oneof = "reply::Outcome", tags = "2, 3")]
     pub outcome: ::core::option::Option<reply::Outcome>,
@@ -16420,6 +16424,8 @@ pub enum CredentialKind {
     Passkey = 4,
     /// An invitation that has not been accepted yet.
     Invitation = 5,
+    /// An authenticator app and its recovery codes, as a second factor for a password.
+    Totp = 6,
 }
 impl CredentialKind {
     /// String value of the enum field names used in the ProtoBuf definition.
@@ -16434,6 +16440,7 @@ impl CredentialKind {
             Self::Password => "CREDENTIAL_KIND_PASSWORD",
             Self::Passkey => "CREDENTIAL_KIND_PASSKEY",
             Self::Invitation => "CREDENTIAL_KIND_INVITATION",
+            Self::Totp => "CREDENTIAL_KIND_TOTP",
         }
     }
     /// Creates an enum from field names used in the ProtoBuf definition.
@@ -16445,6 +16452,7 @@ impl CredentialKind {
             "CREDENTIAL_KIND_PASSWORD" => Some(Self::Password),
             "CREDENTIAL_KIND_PASSKEY" => Some(Self::Passkey),
             "CREDENTIAL_KIND_INVITATION" => Some(Self::Invitation),
+            "CREDENTIAL_KIND_TOTP" => Some(Self::Totp),
             _ => None,
         }
     }
@@ -29817,6 +29825,158 @@ impl ::prost::Name for InviteGuestResponse {
         "/hansard.v1.InviteGuestResponse".into()
     }
 }
+/// See OffboardPerson.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct OffboardPersonRequest {
+    /// The request id. A dry run needs none.
+    #[prost(string, tag = "1")]
+    pub request_id: ::prost::alloc::string::String,
+    /// The user's id.
+    #[prost(string, tag = "2")]
+    pub person: ::prost::alloc::string::String,
+    /// Only lists the items, and changes nothing.
+    #[prost(bool, tag = "3")]
+    pub dry_run: bool,
+}
+impl ::prost::Name for OffboardPersonRequest {
+    const NAME: &'static str = "OffboardPersonRequest";
+    const PACKAGE: &'static str = "hansard.v1";
+    fn full_name() -> ::prost::alloc::string::String {
+        "hansard.v1.OffboardPersonRequest".into()
+    }
+    fn type_url() -> ::prost::alloc::string::String {
+        "/hansard.v1.OffboardPersonRequest".into()
+    }
+}
+/// See OffboardPerson.
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct OffboardPersonResponse {
+    /// What the user leaves behind: at most 1,000 items.
+    #[prost(message, repeated, tag = "1")]
+    pub items: ::prost::alloc::vec::Vec<OffboardingItem>,
+    /// True if there are more items, or if a shard did not respond. The deactivation also applies to unlisted items.
+    #[prost(bool, tag = "2")]
+    pub incomplete: bool,
+    /// The text of the audit event. Empty after a dry run.
+    #[prost(string, tag = "3")]
+    pub record: ::prost::alloc::string::String,
+}
+impl ::prost::Name for OffboardPersonResponse {
+    const NAME: &'static str = "OffboardPersonResponse";
+    const PACKAGE: &'static str = "hansard.v1";
+    fn full_name() -> ::prost::alloc::string::String {
+        "hansard.v1.OffboardPersonResponse".into()
+    }
+    fn type_url() -> ::prost::alloc::string::String {
+        "/hansard.v1.OffboardPersonResponse".into()
+    }
+}
+/// Something that a user leaves behind.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct OffboardingItem {
+    /// What it is, which determines what happens to it.
+    #[prost(enumeration = "OffboardingKind", tag = "1")]
+    pub kind: i32,
+    /// The id of the credential, bot or room. Empty if the item is a count.
+    #[prost(string, tag = "2")]
+    pub id: ::prost::alloc::string::String,
+    /// The credential's label, or the bot's name. Operators do not see the names of rooms.
+    #[prost(string, tag = "3")]
+    pub name: ::prost::alloc::string::String,
+    /// For a webhook: the id of its room.
+    #[prost(string, tag = "4")]
+    pub room: ::prost::alloc::string::String,
+    /// How many things the item stands for.
+    #[prost(uint32, tag = "5")]
+    pub count: u32,
+}
+impl ::prost::Name for OffboardingItem {
+    const NAME: &'static str = "OffboardingItem";
+    const PACKAGE: &'static str = "hansard.v1";
+    fn full_name() -> ::prost::alloc::string::String {
+        "hansard.v1.OffboardingItem".into()
+    }
+    fn type_url() -> ::prost::alloc::string::String {
+        "/hansard.v1.OffboardingItem".into()
+    }
+}
+/// The kinds of things that a user leaves behind.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, ::prost::Enumeration)]
+#[repr(i32)]
+pub enum OffboardingKind {
+    /// Not used.
+    Unspecified = 0,
+    /// A browser session. It is revoked.
+    Session = 1,
+    /// A token. It is revoked.
+    Token = 2,
+    /// Passwords, passkeys and second factors. They are refused while the account is deactivated.
+    SignInMethods = 3,
+    /// An invitation that the user has issued. It is revoked.
+    Invitation = 4,
+    /// Push subscriptions. They are deleted.
+    PushSubscriptions = 5,
+    /// Scheduled messages. They are not sent.
+    ScheduledMessages = 6,
+    /// A bot. It can only post in its present rooms, until it has a new owner and new tokens.
+    Bot = 7,
+    /// A guest's bot or webhook. It stops working.
+    GuestBot = 8,
+    /// A bot's token with the scope `provision`. It keeps working, so that deprovisioning continues. Replace it.
+    DirectoryToken = 9,
+    /// An incoming webhook. It keeps posting until a room owner adopts or revokes it.
+    IncomingWebhook = 10,
+    /// An outgoing webhook or slash command. It receives nothing until a room owner adopts it.
+    OutgoingWebhook = 11,
+    /// A room with other members, but no other owner. An operator can name one.
+    OwnedRoom = 12,
+    /// Room memberships. They stay, as do the user's messages, but give no access.
+    Memberships = 13,
+}
+impl OffboardingKind {
+    /// String value of the enum field names used in the ProtoBuf definition.
+    ///
+    /// The values are not transformed in any way and thus are considered stable
+    /// (if the ProtoBuf definition does not change) and safe for programmatic use.
+    pub fn as_str_name(&self) -> &'static str {
+        match self {
+            Self::Unspecified => "OFFBOARDING_KIND_UNSPECIFIED",
+            Self::Session => "OFFBOARDING_KIND_SESSION",
+            Self::Token => "OFFBOARDING_KIND_TOKEN",
+            Self::SignInMethods => "OFFBOARDING_KIND_SIGN_IN_METHODS",
+            Self::Invitation => "OFFBOARDING_KIND_INVITATION",
+            Self::PushSubscriptions => "OFFBOARDING_KIND_PUSH_SUBSCRIPTIONS",
+            Self::ScheduledMessages => "OFFBOARDING_KIND_SCHEDULED_MESSAGES",
+            Self::Bot => "OFFBOARDING_KIND_BOT",
+            Self::GuestBot => "OFFBOARDING_KIND_GUEST_BOT",
+            Self::DirectoryToken => "OFFBOARDING_KIND_DIRECTORY_TOKEN",
+            Self::IncomingWebhook => "OFFBOARDING_KIND_INCOMING_WEBHOOK",
+            Self::OutgoingWebhook => "OFFBOARDING_KIND_OUTGOING_WEBHOOK",
+            Self::OwnedRoom => "OFFBOARDING_KIND_OWNED_ROOM",
+            Self::Memberships => "OFFBOARDING_KIND_MEMBERSHIPS",
+        }
+    }
+    /// Creates an enum from field names used in the ProtoBuf definition.
+    pub fn from_str_name(value: &str) -> ::core::option::Option<Self> {
+        match value {
+            "OFFBOARDING_KIND_UNSPECIFIED" => Some(Self::Unspecified),
+            "OFFBOARDING_KIND_SESSION" => Some(Self::Session),
+            "OFFBOARDING_KIND_TOKEN" => Some(Self::Token),
+            "OFFBOARDING_KIND_SIGN_IN_METHODS" => Some(Self::SignInMethods),
+            "OFFBOARDING_KIND_INVITATION" => Some(Self::Invitation),
+            "OFFBOARDING_KIND_PUSH_SUBSCRIPTIONS" => Some(Self::PushSubscriptions),
+            "OFFBOARDING_KIND_SCHEDULED_MESSAGES" => Some(Self::ScheduledMessages),
+            "OFFBOARDING_KIND_BOT" => Some(Self::Bot),
+            "OFFBOARDING_KIND_GUEST_BOT" => Some(Self::GuestBot),
+            "OFFBOARDING_KIND_DIRECTORY_TOKEN" => Some(Self::DirectoryToken),
+            "OFFBOARDING_KIND_INCOMING_WEBHOOK" => Some(Self::IncomingWebhook),
+            "OFFBOARDING_KIND_OUTGOING_WEBHOOK" => Some(Self::OutgoingWebhook),
+            "OFFBOARDING_KIND_OWNED_ROOM" => Some(Self::OwnedRoom),
+            "OFFBOARDING_KIND_MEMBERSHIPS" => Some(Self::Memberships),
+            _ => None,
+        }
+    }
+}
 /// Generated client implementations.
 pub mod operator_service_client {
     #![allow(
@@ -30154,6 +30314,32 @@ pub mod operator_service_client {
                 .insert(GrpcMethod::new("hansard.v1.OperatorService", "InviteGuest"));
             self.inner.unary(req, path, codec).await
         }
+        /// For operators: deactivates a user, lists what they leave behind, and records that list as an audit event. It also
+        /// works for a user who is already deactivated. Requires feature level 5.
+        pub async fn offboard_person(
+            &mut self,
+            request: impl tonic::IntoRequest<super::OffboardPersonRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::OffboardPersonResponse>,
+            tonic::Status,
+        > {
+            self.inner
+                .ready()
+                .await
+                .map_err(|e| {
+                    tonic::Status::unknown(
+                        format!("Service was not ready: {}", e.into()),
+                    )
+                })?;
+            let codec = tonic_prost::ProstCodec::default();
+            let path = http::uri::PathAndQuery::from_static(
+                "/hansard.v1.OperatorService/OffboardPerson",
+            );
+            let mut req = request.into_request();
+            req.extensions_mut()
+                .insert(GrpcMethod::new("hansard.v1.OperatorService", "OffboardPerson"));
+            self.inner.unary(req, path, codec).await
+        }
     }
 }
 /// Generated server implementations.
@@ -30253,6 +30439,15 @@ pub mod operator_service_server {
             request: tonic::Request<super::InviteGuestRequest>,
         ) -> std::result::Result<
             tonic::Response<super::InviteGuestResponse>,
+            tonic::Status,
+        >;
+        /// For operators: deactivates a user, lists what they leave behind, and records that list as an audit event. It also
+        /// works for a user who is already deactivated. Requires feature level 5.
+        async fn offboard_person(
+            &self,
+            request: tonic::Request<super::OffboardPersonRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::OffboardPersonResponse>,
             tonic::Status,
         >;
     }
@@ -30786,6 +30981,52 @@ pub mod operator_service_server {
                     };
                     Box::pin(fut)
                 }
+                "/hansard.v1.OperatorService/OffboardPerson" => {
+                    #[allow(non_camel_case_types)]
+                    struct OffboardPersonSvc<T: OperatorService>(pub Arc<T>);
+                    impl<
+                        T: OperatorService,
+                    > tonic::server::UnaryService<super::OffboardPersonRequest>
+                    for OffboardPersonSvc<T> {
+                        type Response = super::OffboardPersonResponse;
+                        type Future = BoxFuture<
+                            tonic::Response<Self::Response>,
+                            tonic::Status,
+                        >;
+                        fn call(
+                            &mut self,
+                            request: tonic::Request<super::OffboardPersonRequest>,
+                        ) -> Self::Future {
+                            let inner = Arc::clone(&self.0);
+                            let fut = async move {
+                                <T as OperatorService>::offboard_person(&inner, request)
+                                    .await
+                            };
+                            Box::pin(fut)
+                        }
+                    }
+                    let accept_compression_encodings = self.accept_compression_encodings;
+                    let send_compression_encodings = self.send_compression_encodings;
+                    let max_decoding_message_size = self.max_decoding_message_size;
+                    let max_encoding_message_size = self.max_encoding_message_size;
+                    let inner = self.inner.clone();
+                    let fut = async move {
+                        let method = OffboardPersonSvc(inner);
+                        let codec = tonic_prost::ProstCodec::default();
+                        let mut grpc = tonic::server::Grpc::new(codec)
+                            .apply_compression_config(
+                                accept_compression_encodings,
+                                send_compression_encodings,
+                            )
+                            .apply_max_message_size_config(
+                                max_decoding_message_size,
+                                max_encoding_message_size,
+                            );
+                        let res = grpc.unary(method, req).await;
+                        Ok(res)
+                    };
+                    Box::pin(fut)
+                }
                 _ => {
                     Box::pin(async move {
                         let mut response = http::Response::new(
@@ -30856,7 +31097,7 @@ pub struct Hook {
     /// For an outgoing webhook or a slash command: the host that receives the messages.
     #[prost(string, tag = "9")]
     pub host: ::prost::alloc::string::String,
-    /// Only for its creator, while they own the room: the URL that receives the messages.
+    /// The URL that receives the messages. Only an owner sees it, if they created the webhook or it is orphaned.
     #[prost(string, tag = "10")]
     pub url: ::prost::alloc::string::String,
     /// For owners only: the current state.
@@ -30868,6 +31109,9 @@ pub struct Hook {
     /// For owners only: the latest failure. Absent if a delivery has succeeded since.
     #[prost(message, optional, tag = "13")]
     pub last_failure: ::core::option::Option<HookFailure>,
+    /// For owners only: true if its creator has left the room or is deactivated. An owner should replace it.
+    #[prost(bool, tag = "14")]
+    pub orphaned: bool,
 }
 impl ::prost::Name for Hook {
     const NAME: &'static str = "Hook";

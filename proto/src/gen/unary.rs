@@ -747,6 +747,10 @@ impl Unary for v1::InviteGuestRequest {
     type Response = v1::InviteGuestResponse;
     const PATH: &'static str = "hansard.v1.OperatorService/InviteGuest";
 }
+impl Unary for v1::OffboardPersonRequest {
+    type Response = v1::OffboardPersonResponse;
+    const PATH: &'static str = "hansard.v1.OperatorService/OffboardPerson";
+}
 impl Unary for v1::CreateHookRequest {
     type Response = v1::CreateHookResponse;
     const PATH: &'static str = "hansard.v1.HookService/CreateHook";

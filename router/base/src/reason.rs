@@ -43,6 +43,12 @@ pub const BOOK_INVALID: &str = "BOOK_INVALID";
 pub const BAD_PASSWORD: &str = "BAD_PASSWORD";
 /// A sign-in was refused: the password, passkey or invitation is wrong, expired or already used.
 pub const SIGN_IN_REFUSED: &str = "SIGN_IN_REFUSED";
+/// The password is right, but the account also needs a valid, unused code from its authenticator app or a recovery code.
+pub const SECOND_FACTOR_REQUIRED: &str = "SECOND_FACTOR_REQUIRED";
+/// The password is right, but the policy requires a second factor, which the user must set up now.
+pub const SECOND_FACTOR_SETUP: &str = "SECOND_FACTOR_SETUP";
+/// The policy does not let this user sign in with only a password. They have a passkey, and must use it.
+pub const PASSKEY_REQUIRED: &str = "PASSKEY_REQUIRED";
 /// This sign-in method is not enabled here.
 pub const SIGN_IN_UNAVAILABLE: &str = "SIGN_IN_UNAVAILABLE";
 /// The browser is not signed in, or not any more.

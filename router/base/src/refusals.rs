@@ -5,6 +5,7 @@ use std::collections::{HashMap, VecDeque};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use futures_util::{StreamExt, stream};
+use hansard_domain::Refusal;
 use hansard_domain::{PersonId, RequestId};
 use hansard_proto::cluster::v1::ReportRefusals;
 use hansard_proto::cluster::v1::node_call::Call;
@@ -18,7 +19,9 @@ use crate::directory::Target;
 use crate::limits::{MAX_PENDING_REFUSALS, REFUSALS_INTERVAL, REFUSALS_ROUND};
 use crate::metrics::Metrics;
 use crate::principal::Principal;
+use crate::refuse::Fault;
 use crate::upstream::Upstream;
+use crate::upstream::marks;
 use crate::{reason, refuse};
 
 #[derive(Debug, Clone)]
@@ -73,6 +76,28 @@ pub struct Refusals {
 impl Refusals {
     pub fn new(clock: Arc<dyn Clock>, entropy: Arc<dyn Entropy>, metrics: Arc<Metrics>) -> Self {
         Self { waiting: Mutex::default(), clock, entropy, metrics }
+    }
+
+    /// Runs a request's handler, and records its refusal unless a node has. Also returns whether a change is provisional.
+    ///
+    /// A node's refusal counts only if it denies access. A lookup that finds nothing is no refused request.
+    pub async fn dispatch<T>(
+        &self,
+        who: &Principal,
+        handler: impl Future<Output = Result<T, Fault>>,
+    ) -> Result<(T, bool), Status> {
+        let (result, marks) = marks::collect(handler).await;
+        // A private room is reported as unknown to those who may not see it.
+        let denies_access = |refused: &Status| {
+            status::code_of(refused) == Code::PermissionDenied
+                || status::refusal_of(refused) == Some(Refusal::RoomUnknown)
+        };
+        match &result {
+            Err(Fault::Router(refused)) => self.add(who, refused),
+            Err(Fault::Node(refused)) if marks.unrecorded && denies_access(refused) => self.add(who, refused),
+            _ => {}
+        }
+        result.map(|response| (response, marks.provisional)).map_err(Fault::into_status)
     }
 
     /// Counts a refusal in the metrics, and queues it for the audit log unless too many are pending.

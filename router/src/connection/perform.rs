@@ -46,7 +46,7 @@ enum Done {
     Admitted(Result<Admission, Status>),
     Committed(Tag, Commit),
     /// The reply to a call, with the bytes that were reserved for it.
-    Reply(u64, usize, Result<prost_types::Any, Status>),
+    Reply(u64, usize, Result<(prost_types::Any, bool), Status>),
     Page(PageRequest, Result<Page, Status>),
 }
 
@@ -343,7 +343,10 @@ async fn page(edge: &Edge, who: &Principal, request: PageRequest) -> Result<Page
         from_now,
         ..ReadHistory::default()
     });
-    match edge.upstream.call(Some(who), Target::Room(room), call).await? {
+    let read = std::pin::pin!(async {
+        edge.upstream.call(Some(who), Target::Room(room), call).await.map_err(refuse::Fault::Node)
+    });
+    match edge.refusals().dispatch(who, read).await?.0 {
         Outcome::History(page) => Ok(Page::from_wire(room, &page)),
         _ => Err(refuse::unexpected_response().into_status()),
     }

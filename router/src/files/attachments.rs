@@ -112,7 +112,7 @@ async fn claim_upload(
                     `upload-metadata`, or use a newer client";
         return Err(Fault::Router(status::new(Code::FailedPrecondition, Refusal::RoomConfined.reason(), text)));
     }
-    let (ticket, files) = (id.ticket, id.files(edge)?);
+    let (ticket, files) = (id.resolve(edge).await?, id.files(edge)?);
     let Info { metadata: about, sha256, media_type, .. } = files.info(&ticket).await.map_err(fault)?;
     if about.uploader != *who.person.as_bytes() {
         return Err(Fault::Router(status::from_refusal(Refusal::FileUnknown)));

@@ -10,7 +10,7 @@
 mod attachments;
 mod downloads;
 mod range;
-mod upload_id;
+pub(crate) mod upload_id;
 mod uploads;
 
 use std::sync::Arc;
@@ -63,12 +63,10 @@ async fn handle(State(edge): State<Arc<Edge>>, request: Request<Body>) -> Respon
         uploads::options(edge.store.as_ref().map(|store| store.max_bytes))
     } else {
         match admit(&edge, &head).await {
-            Ok(who) => dispatch(&edge, &who, &head, body).await.unwrap_or_else(|fault| {
-                if let Fault::Router(refused) = &fault {
-                    edge.refusals().add(&who, refused);
-                }
-                response::refused(&fault.into_status())
-            }),
+            Ok(who) => match edge.refusals().dispatch(&who, Box::pin(dispatch(&edge, &who, &head, body))).await {
+                Ok((response, _)) => response,
+                Err(refused) => response::refused(&refused),
+            },
             Err(refused) => response::refused(&refused),
         }
     };

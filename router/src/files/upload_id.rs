@@ -1,18 +1,51 @@
 //! The id of an upload, from which any router finds the store that holds it.
 
 use std::fmt;
+use std::sync::Arc;
+use std::time::Duration;
 
 use hansard_domain::RoomId;
+use hansard_domain::level::UPLOAD_SECRET;
+use hansard_domain::meta::identity::{CredentialKind, UPLOAD_SECRET_ID};
 use hansard_files::{Files, FilesError, Ticket};
 use hansard_router_base::refuse::Fault;
+use hansard_router_identity::accounts::credential;
 
 use super::fault;
 use crate::edge::Edge;
 use crate::file_store::confinement;
 
+/// The start of a value from which a key is derived. Ids thus keep the form that released clients know.
+const DERIVED: [u8; 8] = [0; 8];
+
+/// The interval at which a router asks for the upload secret, until it has it.
+pub(crate) const SECRET_PERIOD: Duration = Duration::from_secs(1);
+
+/// Fetches the upload secret early, because an isolated office could not create it.
+pub(crate) async fn fetch_secret(edge: Arc<Edge>) {
+    while edge.store.is_some()
+        && (edge.directory().feature_level() < UPLOAD_SECRET || upload_secret(&edge).await.is_err())
+    {
+        tokio::time::sleep(SECRET_PERIOD).await;
+    }
+}
+
+async fn upload_secret(edge: &Edge) -> Result<&[u8], Fault> {
+    let cached = &edge.store()?.upload_secret;
+    if let Some(secret) = cached.get() {
+        return Ok(secret);
+    }
+    let found = credential(&edge.upstream, UPLOAD_SECRET_ID, false).await.map_err(Fault::Node)?;
+    let found = found
+        .filter(|held| held.credential.kind == CredentialKind::UploadSecret)
+        .ok_or_else(|| fault(FilesError::Missing))?;
+    Ok(cached.get_or_init(|| found.credential.data.to_vec()))
+}
+
 /// The text form is the ticket, followed by a dot and the room if there is one.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) struct UploadId {
+    /// The file's id, and a random value from which its key is derived. Below feature level 5, that value is the key.
     pub(super) ticket: Ticket,
     /// The confined room for which the upload was created. `None` for an upload in the default store.
     pub(super) room: Option<RoomId>,
@@ -26,6 +59,23 @@ impl UploadId {
         }
         let parsed = text.rsplit_once('.').and_then(|(ticket, room)| ticket.parse().ok().zip(room.parse().ok()));
         parsed.map(|(ticket, room)| Self { ticket, room: Some(room) }).ok_or_else(|| fault(FilesError::Missing))
+    }
+
+    /// Generates the id of a new upload. Its text form does not reveal the file's key, because proxies log URLs.
+    pub(super) fn generate(edge: &Edge, room: Option<RoomId>) -> Self {
+        let mut ticket = Ticket::generate();
+        if edge.directory().feature_level() >= UPLOAD_SECRET {
+            ticket.key[..DERIVED.len()].copy_from_slice(&DERIVED);
+        }
+        Self { ticket, room }
+    }
+
+    /// Returns the ticket that opens the file.
+    pub(super) async fn resolve(&self, edge: &Edge) -> Result<Ticket, Fault> {
+        if !self.ticket.key.starts_with(&DERIVED) {
+            return Ok(self.ticket);
+        }
+        Ok(self.ticket.derive(upload_secret(edge).await?))
     }
 
     /// Returns the sites to which the upload is confined.

@@ -10,7 +10,7 @@ use chrono::DateTime;
 use data_encoding::BASE64;
 use futures_util::StreamExt;
 use hansard_domain::limits::MAX_FILE_NAME_BYTES;
-use hansard_files::{Abandoned, FilesError, Ticket, Upload, UploadMetadata};
+use hansard_files::{Abandoned, FilesError, Upload, UploadMetadata};
 use hansard_proto::{fields, status};
 use hansard_router_base::principal::Principal;
 use hansard_router_base::reason;
@@ -63,10 +63,10 @@ pub(super) async fn begin(edge: &Edge, store: &Store, who: &Principal, head: &Pa
     let room = value(metadata, &["room"]).map(|room| fields::room(&room)).transpose()?;
     let confined = room.map_or(Ok(Vec::new()), |room| confinement(edge.directory(), room))?;
     let files = store.files(&confined)?;
-    let id = UploadId { ticket: Ticket::generate(), room: room.filter(|_| !confined.is_empty()) };
+    let id = UploadId::generate(edge, room.filter(|_| !confined.is_empty()));
     let turn = store.creation_locks.wait(who.person, Instant::now() + SLOT_TIMEOUT).await;
     let _turn = turn.ok_or_else(|| Fault::Router(refuse::overloaded("upload requests", 1)))?;
-    files.begin(&id.ticket, &about).await.map_err(fault)?;
+    files.begin(&id.resolve(edge).await?, &about).await.map_err(fault)?;
     let headers = [(LOCATION, format!("{PATH}/{id}")), (EXPIRES, expires(&about))];
     Ok((StatusCode::CREATED, headers).into_response())
 }
@@ -175,7 +175,7 @@ pub(super) async fn cancel(edge: &Edge, who: &Principal, upload: &str) -> Result
 /// Returns the upload if it belongs to the caller. Nothing is revealed about other users' uploads.
 async fn own_upload(edge: &Edge, who: &Principal, upload: &str) -> Result<Upload, Fault> {
     let id = UploadId::parse(upload)?;
-    let upload = id.files(edge)?.upload(&id.ticket).await.map_err(fault)?;
+    let upload = id.files(edge)?.upload(&id.resolve(edge).await?).await.map_err(fault)?;
     let is_own = upload.metadata().uploader == *who.person.as_bytes();
     if is_own { Ok(upload) } else { Err(fault(FilesError::Missing)) }
 }

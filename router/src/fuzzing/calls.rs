@@ -102,7 +102,7 @@ impl Calls {
         let _inside = self.runtime.enter();
         let response = pin!(unary::call_any(&self.edge, &self.who, 1, method, body));
         match response.poll(&mut Context::from_waker(Waker::noop())) {
-            std::task::Poll::Ready(response) => Some(response),
+            std::task::Poll::Ready(response) => Some(response.map(|(body, _)| body)),
             std::task::Poll::Pending => None,
         }
     }

@@ -18,6 +18,7 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use hansard_proto::hot::BytesCodec;
+use hansard_proto::methods::PROVISIONAL_HEADER;
 use hansard_proto::status;
 use hansard_router_base::limits::{
     CONNECTION_AGE, HEADER_BYTES, PENDING_RESETS, STREAMS, TRUNK_MESSAGE_BYTES, UNARY_BODY_TIMEOUT,
@@ -27,6 +28,7 @@ use hansard_router_base::reason;
 use hansard_runtime::Drain;
 use hansard_runtime::net::Incoming;
 use tonic::body::Body;
+use tonic::metadata::MetadataValue;
 use tonic::server::Grpc;
 use tonic::service::Routes;
 use tonic::transport::Server;
@@ -142,8 +144,13 @@ where
             let (edge, who, method) = (edge.clone(), who.clone(), method.clone());
             async move {
                 let who = who.ok_or_else(|| Status::internal("the call bypassed the authentication layer"))?;
-                let response = unary::call_bytes(&edge, &who, &method, request.into_inner()).await;
-                response.map(Response::new).map_err(|status| status::to_tonic(&status))
+                let result = unary::call_grpc(&edge, &who, &method, request.into_inner()).await;
+                let (body, provisional) = result.map_err(|status| status::to_tonic(&status))?;
+                let mut response = Response::new(body);
+                if provisional {
+                    response.metadata_mut().insert(PROVISIONAL_HEADER, MetadataValue::from_static("true"));
+                }
+                Ok(response)
             }
         });
         let request = request.map(|body| DeadlineBody::new(body, UNARY_BODY_TIMEOUT));

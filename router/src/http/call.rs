@@ -8,6 +8,7 @@ use axum::Extension;
 use axum::body::Body;
 use axum::extract::State;
 use axum::response::Response;
+use hansard_proto::methods::PROVISIONAL_HEADER;
 use hansard_proto::rpc::Status;
 use hansard_router_base::http_util::{body, response};
 use hansard_router_base::limits::UNARY_TIMEOUT;
@@ -35,17 +36,18 @@ pub(super) async fn handle(
     let span = tracing::info_span!("http", method = unary::method(&method).unwrap_or("unknown"));
     admission::link_trace(&span, request.headers());
     let result = timeout(UNARY_TIMEOUT, call_method(&edge, &peer, &method, request)).instrument(span).await;
-    match result.unwrap_or_else(|_| Err(refuse::timed_out())) {
-        Ok(held) => response::json(StatusCode::OK, Body::new(held)),
-        Err(status) => response::refused(&status),
-    }
+    result.unwrap_or_else(|_| Err(refuse::timed_out())).unwrap_or_else(|status| response::refused(&status))
 }
 
-async fn call_method(edge: &Edge, peer: &PeerInfo, method: &str, request: Request<Body>) -> Result<PermitBody, Status> {
+async fn call_method(edge: &Edge, peer: &PeerInfo, method: &str, request: Request<Body>) -> Result<Response, Status> {
     let (who, slots) = edge.admission.admit(request.headers(), Some(peer), method == unary::STATUS).await?;
     let body = body::read(request.into_body(), unary::request_bytes(method)).await?;
-    let json = unary::call_json(edge, &who, method, body).await?;
-    Ok(PermitBody::new(json, slots))
+    let (json, provisional) = unary::call_json(edge, &who, method, body).await?;
+    let mut response = response::json(StatusCode::OK, Body::new(PermitBody::new(json, slots)));
+    if provisional {
+        response.headers_mut().insert(PROVISIONAL_HEADER, http::HeaderValue::from_static("true"));
+    }
+    Ok(response)
 }
 
 /// Returns the fully qualified method name for a request path.

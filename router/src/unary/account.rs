@@ -316,7 +316,10 @@ impl Serve for v1::SetBotOwnerRequest {
         let owner = fields::person("owner", &self.owner)?;
         let changes = Attributes::default().with(Attribute::Owner, owner.as_bytes());
         let change = AccountAction::ChangeAccount { person, revision: 0, changes };
-        Ok(v1::SetBotOwnerResponse { bot: cx.change_person(request, &change).await? })
+        let bot = cx.change_person(request, &change).await?;
+        // The transfer revokes the bot's secrets up to the end of this second, and the new owner needs a new one.
+        tokio::time::sleep(std::time::Duration::from_secs(1)).await;
+        Ok(v1::SetBotOwnerResponse { bot })
     }
 }
 

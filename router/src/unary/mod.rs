@@ -23,6 +23,7 @@ mod import_requests;
 mod legacy;
 mod lists;
 mod messages;
+mod offboarding;
 mod operators;
 pub(crate) mod page;
 mod people;
@@ -42,7 +43,8 @@ mod timed;
 mod views;
 mod walk;
 
-use std::sync::atomic::{AtomicBool, Ordering};
+use hansard_router_base::upstream::marks;
+use std::pin::pin;
 
 use bytes::Bytes;
 pub use cluster::shown as shown_status;
@@ -80,8 +82,6 @@ struct Cx<'a> {
     session: u64,
     /// Present if the caller accepts stale data for unreachable rooms.
     as_of: Option<&'a as_of::Oldest>,
-    /// Whether a change of this call has had a provisional ack.
-    provisional: &'a AtomicBool,
 }
 
 /// A request that the router can serve. Every row of the method table needs an implementation. `dispatch` generates
@@ -111,21 +111,36 @@ pub(crate) async fn call_any(
     session: u64,
     method: &str,
     body: Option<Any>,
-) -> Result<Any, Status> {
-    let response = call(edge, who, session, method, Body::Any(body.unwrap_or_default())).await?;
-    Ok(Any { type_url: type_url(&(response.full_name)()), value: response.bytes })
+) -> Result<(Any, bool), Status> {
+    let (response, provisional) = call(edge, who, session, method, Body::Any(body.unwrap_or_default())).await?;
+    Ok((Any { type_url: type_url(&(response.full_name)()), value: response.bytes }, provisional))
 }
 
 /// Handles a plain gRPC call.
+pub(crate) async fn call_grpc(
+    edge: &Edge,
+    who: &Principal,
+    method: &str,
+    body: Bytes,
+) -> Result<(Bytes, bool), Status> {
+    let (response, provisional) = call(edge, who, 0, method, Body::Bytes(body)).await?;
+    Ok((response.bytes.into(), provisional))
+}
+
+/// Calls a method on behalf of another HTTP endpoint.
 pub(crate) async fn call_bytes(edge: &Edge, who: &Principal, method: &str, body: Bytes) -> Result<Bytes, Status> {
-    let response = call(edge, who, 0, method, Body::Bytes(body)).await?;
-    Ok(response.bytes.into())
+    Ok(call_grpc(edge, who, method, body).await?.0)
 }
 
 /// Handles a plain HTTP call, whose request and response are ProtoJSON.
-pub(crate) async fn call_json(edge: &Edge, who: &Principal, method: &str, body: Vec<u8>) -> Result<String, Status> {
-    let response = call(edge, who, 0, method, Body::Json(body)).await?;
-    json::encode_dynamic(&(response.full_name)(), &response.bytes).map_err(|error| {
+pub(crate) async fn call_json(
+    edge: &Edge,
+    who: &Principal,
+    method: &str,
+    body: Vec<u8>,
+) -> Result<(String, bool), Status> {
+    let (response, provisional) = call(edge, who, 0, method, Body::Json(body)).await?;
+    json::encode_dynamic(&(response.full_name)(), &response.bytes).map(|json| (json, provisional)).map_err(|error| {
         tracing::error!(%error, method, "failed to encode a response as JSON");
         status::new(Code::Internal, reason::INTERNAL, "this router cannot encode the response as JSON")
     })
@@ -145,24 +160,24 @@ pub(crate) fn has_large_response(path: &str) -> bool {
     Method::find(path).is_some_and(|method| method.weight != Weight::Small)
 }
 
-async fn call(edge: &Edge, who: &Principal, session: u64, path: &str, body: Body) -> Result<EncodedResponse, Status> {
-    let cx = Cx { edge, who, session, as_of: None, provisional: &AtomicBool::new(false) };
-    let result = match authorize(&cx, path).await {
-        Ok(method) => {
-            if method.path == v1::SyncRoomsRequest::PATH {
-                // Subscribing before the read leaves no gap between the two.
-                cx.edge.sessions.start_room_sync(cx.session);
-            }
-            dispatch::dispatch(&cx, method, body).await
+/// Returns the response, and whether the call made a provisional change.
+async fn call(
+    edge: &Edge,
+    who: &Principal,
+    session: u64,
+    path: &str,
+    body: Body,
+) -> Result<(EncodedResponse, bool), Status> {
+    let cx = Cx { edge, who, session, as_of: None };
+    let handler = pin!(async {
+        let method = authorize(&cx, path).await.map_err(Fault::Router)?;
+        if method.path == v1::SyncRoomsRequest::PATH {
+            // Subscribing before the read leaves no gap between the two.
+            cx.edge.sessions.start_room_sync(cx.session);
         }
-        Err(refused) => Err(Fault::Router(refused)),
-    };
-    result.map_err(|fault| {
-        if let Fault::Router(refused) = &fault {
-            cx.edge.refusals().add(cx.who, refused);
-        }
-        fault.into_status()
-    })
+        dispatch::dispatch(&cx, method, body).await
+    });
+    edge.refusals().dispatch(who, handler).await
 }
 
 /// Returns the method if it exists, the token's scopes allow it, and the caller has accepted any notice that it
@@ -219,7 +234,7 @@ impl Cx<'_> {
     }
 
     fn is_provisional(&self) -> bool {
-        self.provisional.load(Ordering::Relaxed)
+        marks::current().provisional
     }
 
     /// Commits a proposal, after waiting for the caller's message rate limit if necessary.
@@ -229,7 +244,7 @@ impl Cx<'_> {
         }
         let room = proposal.room.to_string();
         let committed = self.edge.upstream.propose(self.who, proposal, None).await.map_err(Fault::Node)?;
-        self.provisional.fetch_or(committed.provisional, Ordering::Relaxed);
+
         Ok(Some(v1::Commit {
             room,
             seq: committed.seq,

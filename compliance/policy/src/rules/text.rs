@@ -4,7 +4,9 @@ use std::collections::BTreeMap;
 use std::fmt::Write;
 
 use hansard_domain::limits::MAX_SEGMENTS;
-use hansard_domain::meta::compliance::policy::{Effect, Policy, PolicySpec, Rule, Segment, Segments, Zone};
+use hansard_domain::meta::compliance::policy::{
+    Effect, Policy, PolicySpec, Rule, SecondFactor, Segment, Segments, Zone,
+};
 use hansard_domain::{GroupId, PersonId, RoomId, stored_text};
 use serde::Deserialize;
 use toml::Spanned;
@@ -25,6 +27,8 @@ struct File {
     #[serde(default)]
     outside_talks_to: Vec<Name>,
     sync_drafts: Option<bool>,
+    #[serde(default)]
+    require_second_factor: Vec<Name>,
     #[serde(default)]
     approval: Approval,
     #[serde(default)]
@@ -122,6 +126,7 @@ impl Draft {
             common_rooms,
             outside_talks_to,
             sync_drafts,
+            require_second_factor,
             approval,
             segments,
             wall,
@@ -173,6 +178,14 @@ impl Draft {
         chapters.hook_targets = hook_targets::targets(self, "webhook_targets", webhook_targets)?;
         chapters.preview_hosts = hook_targets::targets(self, "link_preview_hosts", link_preview_hosts)?;
         chapters.forbids_drafts = *sync_drafts == Some(false);
+        for name in require_second_factor {
+            match name.get_ref().as_str() {
+                "operators" => chapters.second_factor.operators = true,
+                "guests" => chapters.second_factor.guests = true,
+                EVERYBODY => chapters.second_factor.everybody = true,
+                _ => return Err(at(&self.text, name.span().start, "expected `operators`, `guests` or `everybody`")),
+            }
+        }
         chapters.approvers = self.side(&approval.by)?;
         let room = |text: &str| text.parse::<RoomId>().ok();
         chapters.common_rooms =
@@ -253,6 +266,12 @@ pub fn write(policy: &Policy, group: impl Fn(GroupId) -> String, person: impl Fn
     let mut line = |text: std::fmt::Arguments<'_>| writeln!(out, "{text}").expect("writing to a string cannot fail");
     if !common_rooms.is_empty() {
         line(format_args!("common_rooms = {}", list(common_rooms.iter().map(ToString::to_string))));
+    }
+    let SecondFactor { operators, guests, everybody } = policy.spec().second_factor;
+    if operators || guests || everybody {
+        let all = [(operators, "operators"), (guests, "guests"), (everybody, EVERYBODY)];
+        let required = all.into_iter().filter(|(is_required, _)| *is_required).map(|(_, name)| name.to_owned());
+        line(format_args!("require_second_factor = {}", list(required)));
     }
     if policy.spec().forbids_drafts {
         line(format_args!("sync_drafts = false"));

@@ -26,8 +26,9 @@ use crate::crypto::envelope::Envelope;
 use crate::dedup::{DedupRow, Fingerprint};
 use crate::level::{
     ACCOUNTS_NAME_HOLDERS, FIRST, GOVERNED_CONTENT, LOAD_TESTS, OFFICES, REQUESTS_RECORD_CLAIMS, SCHEDULE_TOKENS,
-    TWO_PERSON_RULE,
+    TWO_PERSON_RULE, WITHDRAWN_ACCESS,
 };
+use crate::meta::identity::former;
 use crate::proposal::outcome::Outcome;
 use crate::quota::{self, Quota};
 use crate::rules::rule_id::RuleId;
@@ -156,6 +157,13 @@ pub(super) fn effect(
     };
     if level_before < GOVERNED_CONTENT && view.level() >= GOVERNED_CONTENT {
         bots::index_all(stage)?;
+    }
+    if view.level() >= WITHDRAWN_ACCESS && !bootstrap && result.is_ok() {
+        let cx = &mut Cx::new(stage, view, command, time_us);
+        if level_before < WITHDRAWN_ACCESS {
+            former::start_backfill(cx);
+        }
+        former::backfill(cx)?;
     }
     if result.is_ok()
         && command.level >= SCHEDULE_TOKENS

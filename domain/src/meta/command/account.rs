@@ -13,7 +13,8 @@ use crate::base::kind::Kind;
 use crate::base::wire::{CodecError, Reader, Write};
 use crate::level::{
     ACCOUNT_EXPIRY, ACCOUNTS, GOVERNED_CONTENT, IMPORTS, LIMITED_SCOPES, LOST_SHARDS, MIN_RETENTION, OFFICES,
-    REVERSIBLE_LAYOUT, SOCIAL, STATUSES, STRICT_OFFICES, TRUSTED_TIME, TWO_PERSON_RULE,
+    REVERSIBLE_LAYOUT, SECOND_FACTOR, SOCIAL, STATUSES, STRICT_OFFICES, TRUSTED_TIME, TWO_PERSON_RULE, UPLOAD_SECRET,
+    WITHDRAWN_ACCESS,
 };
 use crate::limits::{MAX_DATA_BYTES, MAX_ISSUER_BYTES, MAX_NOTES_BYTES, MAX_PAGE, MAX_SUBJECT_BYTES};
 use crate::meta::model::account::NotesKind;
@@ -171,6 +172,9 @@ impl AccountAction {
     /// Returns the lowest feature level at which replicas can decode the action.
     pub fn min_level(&self) -> u64 {
         match self {
+            Self::ChangeAccount { changes, .. } if changes.mentions(Attribute::PostOnly) => WITHDRAWN_ACCESS,
+            Self::MakeCredential { kind: CredentialKind::Totp, .. } => SECOND_FACTOR,
+            Self::MakeCredential { kind: CredentialKind::UploadSecret, .. } => UPLOAD_SECRET,
             Self::ChangeAccount { changes, .. } if changes.mentions(Attribute::Status) => STATUSES,
             Self::MakeAccount { attributes, .. }
             | Self::ChangeAccount { changes: attributes, .. }
@@ -220,7 +224,7 @@ impl AccountAction {
     pub(crate) fn may_revoke(&self) -> bool {
         match self {
             Self::MakeAccount { attributes, .. } | Self::ChangeAccount { changes: attributes, .. } => {
-                [Attribute::Inactive, Attribute::Cut, Attribute::Zone]
+                [Attribute::Inactive, Attribute::Cut, Attribute::Zone, Attribute::PostOnly]
                     .iter()
                     .any(|attribute| attributes.mentions(*attribute))
             }

@@ -10,7 +10,7 @@ use crate::meta::command::MetaAction;
 use crate::meta::command::account::AccountAction;
 use crate::meta::identity::read::{credentials_of, person};
 use crate::meta::model::attributes::Attribute;
-use crate::meta::model::credential::{Credential, CredentialKind};
+use crate::meta::model::credential::Credential;
 use crate::meta::view::PersonEpoch;
 use crate::store::rows::Rows;
 
@@ -80,7 +80,7 @@ pub(super) fn credentials_fingerprint<R: Rows>(meta: &R, holder: PersonId) -> Re
     // Sort by id, because using a passkey moves it to the end of the list.
     credentials.sort_by_key(|(id, _)| *id);
     for (id, credential) in credentials {
-        if matches!(credential.kind, CredentialKind::Password | CredentialKind::Passkey) {
+        if credential.kind.is_sign_in_method() {
             hash.update(id.as_bytes());
             hash.update(credential.created_us.to_be_bytes());
         }

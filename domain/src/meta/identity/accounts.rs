@@ -1,16 +1,19 @@
 //! Creates and changes accounts, and merges two accounts of one user.
 
 use super::social::{avatars, profile};
+use super::withdrawal;
 use super::{directory_token, enrolment, expiry, revocation, roles};
 use crate::base::ids::PersonId;
+use crate::base::kind::Kind;
 use crate::base::refusal::Refusal;
-use crate::level::{GOVERNED_CONTENT, STATUSES, TWO_PERSON_RULE};
+use crate::level::{GOVERNED_CONTENT, STATUSES, TWO_PERSON_RULE, WITHDRAWN_ACCESS};
 use crate::limits::MAX_NOTES_BYTES;
 use crate::meta::context::{Checked, Cx};
 use crate::meta::model::account::{Account, NotesKind, decode_notes, encode_notes};
 use crate::meta::model::attributes::{Attribute, Attributes};
 use crate::meta::model::policy::segments::Zone;
 use crate::meta::rows::account_index::{check_unique, put};
+use crate::meta::rows::audit;
 use crate::meta::rows::encoding::subject_key;
 use crate::meta::rows::users::{account, has_operator_claim, is_approver, is_known, merged_id, notes_key};
 use crate::meta::rows::{approvals, bots, users};
@@ -124,6 +127,9 @@ pub(in crate::meta) fn make(
         first = first.changed(&email_by(cx, id, &first)?);
     }
     put(cx, id, &empty, &first)?;
+    if enrolled_id.is_some() {
+        withdrawal::follow_change(cx, id, &empty.attributes, &first)?;
+    }
     if attributes.has(Attribute::Inactive) {
         return revocation::revoke(cx.stage, cx.view, id, 0, cx.time_us);
     }
@@ -151,6 +157,7 @@ pub(in crate::meta) fn change(cx: &mut Cx<'_, '_>, person: PersonId, revision: u
         return Ok(Ok(()));
     }
     let allowed = match cx.rule == RuleId::PeopleKeepAccounts.number() {
+        false if cx.actor == PersonId::SYSTEM && changes.has(Attribute::PostOnly) => cx.level >= WITHDRAWN_ACCESS,
         false => changes.is_valid(ACCOUNT_ATTRIBUTES),
         true if cx.level >= STATUSES && changes.is_valid(STATUS) => true,
         true if changes.is_valid(SELF_SERVICE) => true,
@@ -211,8 +218,12 @@ pub(in crate::meta) fn change(cx: &mut Cx<'_, '_>, person: PersonId, revision: u
         after = after.changed(&email_by(cx, person, &before.attributes)?);
     }
     put(cx, person, &before, &after)?;
+    withdrawal::follow_change(cx, person, &before.attributes, &after)?;
     if changes.mentions(Attribute::Claimed) && has_operator_claim(&after, cx.time_us) {
         approvals::list_claimed(cx, person)?;
+    }
+    if locked_out && cx.level >= WITHDRAWN_ACCESS {
+        audit::index_event(cx, Kind::AccountChanged);
     }
     if locked_out {
         return revocation::revoke(cx.stage, cx.view, person, 0, cx.time_us);

@@ -1,19 +1,21 @@
-//! The credentials with which users sign in. No secret is stored: only a password's hash, and the SHA-256 of any other
-//! secret.
+//! The credentials with which users sign in. Of passwords and bearer secrets, only hashes are stored.
 
 use bytes::Bytes;
 
 use super::roles::{check_can_reset, is_privileged};
 use super::social::profile;
+use super::withdrawal;
 use super::{accounts, directory_token, enrolment, push, revocation, roles};
 use crate::base::ids::{CredentialId, PersonId};
 use crate::base::refusal::Refusal;
-use crate::level::{GOVERNED_CONTENT, TWO_PERSON_RULE};
+use crate::level::{GOVERNED_CONTENT, SECOND_FACTOR, TWO_PERSON_RULE};
 use crate::limits::{CREDENTIAL_LIFE_S, DERIVED_TOKEN_LIFE_S, INVITATION_LIFE_S, MAX_CREDENTIALS, MAX_DATA_BYTES};
 use crate::meta::context::{Checked, Cx};
 use crate::meta::model::account::{decode_owner, encode_owner};
 use crate::meta::model::attributes::{Attribute, Attributes};
-use crate::meta::model::credential::{Credential, CredentialKind, Keyring, OWN_ISSUER, encode_keyring, password_id};
+use crate::meta::model::credential::{
+    Credential, CredentialKind, Keyring, OWN_ISSUER, encode_keyring, password_id, totp_id,
+};
 use crate::meta::model::names::Unique;
 use crate::meta::rows::users::{account, credential, is_known, keyring};
 use crate::meta::rows::{approvals, clock, users};
@@ -71,11 +73,16 @@ pub(in crate::meta) fn make(
     if !is_well_formed
         || !attributes.is_valid(CREDENTIAL_ATTRIBUTES)
         || (kind == CredentialKind::Password && id != password_id(person))
+        || (kind == CredentialKind::Totp && id != totp_id(person))
     {
         return Ok(Err(Refusal::InvalidContent));
     }
     if let Err(refusal) = accounts::check_zone(cx, &attributes) {
         return Ok(Err(refusal));
+    }
+    if kind == CredentialKind::UploadSecret {
+        let row = Credential { kind, person, created_us: cx.time_us, attributes, data: data.clone() };
+        return store_upload_secret(cx, id, &row);
     }
     // The cluster itself issues the first invitation, on a node's machine.
     let by_cluster = person == PersonId::SYSTEM && kind == CredentialKind::Invitation && cx.actor == person;
@@ -97,6 +104,10 @@ pub(in crate::meta) fn make(
         if let Err(refusal) = check_can_reset(cx, guest)? {
             return Ok(Err(refusal));
         }
+    }
+    // A client chooses the id of a bearer credential, and must not be able to occupy an id that is derived.
+    if cx.level >= SECOND_FACTOR && kind.is_sign_in_method() {
+        evict_bearer(cx, id)?;
     }
     let mut ring = keyring(cx.stage, person)?;
     let mut created_us = cx.time_us;
@@ -148,10 +159,30 @@ pub(in crate::meta) fn make(
     Ok(Ok(()))
 }
 
+/// Stores the upload secret, which never changes afterwards.
+fn store_upload_secret(cx: &mut Cx<'_, '_>, id: CredentialId, row: &Credential) -> Checked {
+    if cx.actor != PersonId::SYSTEM {
+        return Ok(Err(Refusal::NotAllowed));
+    }
+    evict_bearer(cx, id)?;
+    if credential(cx.stage, id)?.is_none() {
+        cx.stage.put(Table::Credential, id.as_bytes(), Some(row.encode()));
+    }
+    Ok(Ok(()))
+}
+
+/// Deletes the bearer credential with this id, if there is one.
+fn evict_bearer(cx: &mut Cx<'_, '_>, id: CredentialId) -> Result<(), ReadFailed> {
+    match credential(cx.stage, id)?.filter(|found| found.kind.is_bearer()) {
+        Some(found) => withdrawal::delete_credentials(cx, found.person, |other, _| other == id).map(drop),
+        None => Ok(()),
+    }
+}
+
 /// Revokes a credential and the tokens derived from it.
 pub(in crate::meta) fn end(cx: &mut Cx<'_, '_>, id: CredentialId) -> Checked {
     let Some(found) = credential(cx.stage, id)? else { return Ok(Err(Refusal::CredentialUnknown)) };
-    if !may_manage(cx, found.person)? {
+    if found.kind == CredentialKind::UploadSecret || !may_manage(cx, found.person)? {
         return Ok(Err(Refusal::CredentialUnknown));
     }
     if cx.rule == RuleId::OperatorsOperate.number()
@@ -160,8 +191,7 @@ pub(in crate::meta) fn end(cx: &mut Cx<'_, '_>, id: CredentialId) -> Checked {
         return Ok(Err(refusal));
     }
     // Otherwise a single operator could lock out the users who approve or reject their requests.
-    let is_sign_in_method = matches!(found.kind, CredentialKind::Password | CredentialKind::Passkey);
-    if is_sign_in_method && cx.rule == RuleId::OperatorsOperate.number() && cx.actor != found.person {
+    if found.kind.is_sign_in_method() && cx.rule == RuleId::OperatorsOperate.number() && cx.actor != found.person {
         let attributes = account(cx.stage, found.person)?.attributes;
         if users::is_approver(&attributes) || users::has_operator_claim(&attributes, cx.time_us) {
             return Ok(Err(Refusal::IsOperator));

@@ -4,11 +4,12 @@
 
 use super::enrolment::enrolled;
 use super::revocation::revoke;
+use super::withdrawal;
 use super::{revocation, roles};
 use crate::base::ids::PersonId;
 use crate::base::kind::Kind;
 use crate::base::refusal::Refusal;
-use crate::level::{GOVERNED_CONTENT, TWO_PERSON_RULE};
+use crate::level::{GOVERNED_CONTENT, TWO_PERSON_RULE, WITHDRAWN_ACCESS};
 use crate::meta::context::{Checked, Cx};
 use crate::meta::model::account::Account;
 use crate::meta::model::approval::ApprovalAction;
@@ -90,6 +91,11 @@ pub(super) fn prepare_link(cx: &mut Cx<'_, '_>, person: PersonId, issuer: &str, 
 /// Checks that a directory token does not lock out a protected user, either by deactivating the account or by changing
 /// the name with which it signs in.
 pub(super) fn check_change(cx: &Cx<'_, '_>, person: PersonId, before: &Attributes, after: &Attributes) -> Checked {
+    // The token outlives the operator who created it, and who may still know it.
+    let reactivates = before.has(Attribute::Inactive) && !after.has(Attribute::Inactive);
+    if reactivates && cx.level >= WITHDRAWN_ACCESS && is_token(cx)? && users::is_actor(cx, person)? {
+        return Ok(Err(Refusal::AboutYou));
+    }
     if before.has(Attribute::Inactive) || !is_token(cx)? || !users::is_protected(cx, person)? {
         return Ok(Ok(()));
     }
@@ -128,7 +134,9 @@ pub(in crate::meta) fn sign_out(cx: &mut Cx<'_, '_>, person: PersonId) -> Checke
 /// Applies an approved lockout: deactivates the account and revokes its tokens.
 pub(in crate::meta) fn lock_out(cx: &mut Cx<'_, '_>, person: PersonId) -> Checked {
     let current = account(cx.stage, person)?;
-    account_index::put(cx, person, &current, &current.attributes.clone().with(Attribute::Inactive, [1]))?;
+    let deactivated = current.attributes.clone().with(Attribute::Inactive, [1]);
+    account_index::put(cx, person, &current, &deactivated)?;
+    withdrawal::follow_change(cx, person, &current.attributes, &deactivated)?;
     revoke(cx.stage, cx.view, person, 0, cx.time_us)
 }
 

@@ -1,5 +1,6 @@
 //! Groups of users, such as a department, used for mentions and permissions. They come from the company's directory.
 
+use super::former;
 use crate::base::ids::{GroupId, PersonId};
 use crate::base::refusal::Refusal;
 use crate::base::wire::{CodecError, Reader, Write};
@@ -124,6 +125,7 @@ pub(in crate::meta) fn change_members(
             }
             if !is_member {
                 audit::record_group_exit(cx, id, *person)?;
+                former::record_group(cx, *person, id)?;
             }
             row.members = if is_member { row.members + 1 } else { row.members - 1 };
             let value =

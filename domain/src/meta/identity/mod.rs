@@ -5,12 +5,14 @@
 
 pub(super) mod accounts;
 pub(super) mod credentials;
+pub mod delegation;
 mod digest_settings;
 #[cfg(test)]
 mod directory_tests;
 pub(super) mod directory_token;
 pub(super) mod enrolment;
 mod expiry;
+pub(super) mod former;
 pub(super) mod groups;
 #[cfg(test)]
 mod merge_and_role_tests;
@@ -23,12 +25,16 @@ pub mod social;
 #[cfg(test)]
 mod tests;
 mod user_list;
+mod withdrawal;
+#[cfg(test)]
+mod withdrawal_tests;
 
 pub use super::command::account::AccountAction;
 pub use super::model::account::{Account, NotesKind};
 pub use super::model::attributes::{Attribute, Attributes};
 pub use super::model::credential::{
-    Credential, CredentialKind, DIRECTORY_SUBJECT, OWN_ISSUER, id_of_hash, passkey_id, password_id,
+    Credential, CredentialKind, DIRECTORY_SUBJECT, OWN_ISSUER, UPLOAD_SECRET_ID, id_of_hash, passkey_id, password_id,
+    totp_id,
 };
 pub use super::rows::users::principal_of;
 pub use digest_settings::{DigestSettings, MAX_AFTER_HOURS};

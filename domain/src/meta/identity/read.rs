@@ -2,6 +2,7 @@
 
 use std::collections::BTreeSet;
 
+use super::delegation::Delegation;
 use crate::base::ids::{CredentialId, GroupId, PersonId};
 use crate::limits::MAX_PAGE;
 use crate::lookup::listing::{Listing, ids_after};
@@ -26,7 +27,7 @@ pub struct PersonView {
     pub subject: String,
     /// Determines which of the user's tokens are valid.
     pub epoch: PersonEpoch,
-    /// The account, which has revision 0 if the user has none. A bot's zone is that of its owner.
+    /// The account, which has revision 0 if the user has none. A bot has its owner's zone, and ends with a guest.
     pub account: Account,
     /// The version of the newest recording notice that the user, or a bot's owner, has accepted. 0 if there is none.
     pub notice: u64,
@@ -41,10 +42,13 @@ pub fn person<R: Rows>(rows: &R, person: PersonId) -> Result<Option<PersonView>,
     let epoch = epoch.map_or(PersonEpoch::default(), |row| expect_intact(decode_epoch(&row), Table::Epoch));
     let mut account = account_of(rows, person)?;
     let owner = account.attributes.id(Attribute::Owner);
-    if let Some(owner) = owner
-        && let zone @ Some(_) = account_of(rows, owner)?.attributes.number(Attribute::Zone)
-    {
-        account.attributes.set_number(Attribute::Zone, zone);
+    if let Some(owner) = owner {
+        if let zone @ Some(_) = account_of(rows, owner)?.attributes.number(Attribute::Zone) {
+            account.attributes.set_number(Attribute::Zone, zone);
+        }
+        if Delegation::of(rows, person, |_| false)? == Delegation::Ended {
+            account.attributes.set_flag(Attribute::Inactive, true);
+        }
     }
     let notice = accepted(rows, owner.unwrap_or(person))?;
     Ok(Some(PersonView { person, issuer, subject, epoch, account, notice }))

@@ -2,9 +2,11 @@
 //! lapses when its requester loses their role, and a single operator cannot sign in as another user.
 
 use super::revocation;
+use super::withdrawal;
 use crate::base::ids::PersonId;
 use crate::base::refusal::Refusal;
 use crate::level::TWO_PERSON_RULE;
+use crate::level::WITHDRAWN_ACCESS;
 use crate::limits::{MAX_PAGE, RESET_LIFE_US};
 use crate::meta::context::{Checked, Cx};
 use crate::meta::model::approval::{ApprovalAction, ApprovalRequest, ApprovalState};
@@ -57,6 +59,9 @@ fn set_role(cx: &mut Cx<'_, '_>, person: PersonId, role: Attribute, holds: bool)
         changes.set_number(Attribute::Claimed, (!holds).then_some(-1));
     }
     put(cx, person, &before, &before.attributes.changed(&changes))?;
+    if role == Attribute::Operator && !holds && cx.level >= WITHDRAWN_ACCESS {
+        withdrawal::demote(cx, person)?;
+    }
     revocation::restart_sessions(cx.stage, cx.view, person);
     Ok(())
 }

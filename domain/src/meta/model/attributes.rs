@@ -144,6 +144,8 @@ attributes! {
     StatusUntil = 84, Form::Number;
     /// The account only names an author of imported history. It is deactivated, and cannot be changed.
     Imported = 85, Form::Flag;
+    /// The bot belongs to an incoming webhook, and can only post. The cluster sets this, and nothing removes it.
+    PostOnly = 86, Form::Flag;
 }
 
 impl Attribute {

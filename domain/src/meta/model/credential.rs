@@ -30,6 +30,10 @@ pub enum CredentialKind {
     Passkey = 4,
     /// An invitation that has not been accepted yet.
     Invitation = 5,
+    /// The secret of an authenticator app, and the hashes of the recovery codes.
+    Totp = 6,
+    /// The cluster's own secret, from which routers derive the keys of files. It belongs to no user, and is never listed.
+    UploadSecret = 7,
 }
 
 impl CredentialKind {
@@ -40,8 +44,15 @@ impl CredentialKind {
             3 => Self::Password,
             4 => Self::Passkey,
             5 => Self::Invitation,
+            6 => Self::Totp,
+            7 => Self::UploadSecret,
             _ => return None,
         })
+    }
+
+    /// Whether the user proves their identity with this credential when they sign in.
+    pub const fn is_sign_in_method(self) -> bool {
+        matches!(self, Self::Password | Self::Passkey | Self::Totp)
     }
 
     /// Whether this is a bearer credential, whose secret is sufficient to sign in.
@@ -58,7 +69,7 @@ pub struct Credential {
     /// The creation time, in microseconds UTC.
     pub created_us: i64,
     pub attributes: Attributes,
-    /// A password hash or a passkey. It is left out of the audit log.
+    /// A password hash, a passkey or a shared secret. It is left out of the audit log.
     pub data: Bytes,
 }
 
@@ -77,6 +88,14 @@ pub fn id_of_hash(hash: &[u8; 32]) -> CredentialId {
 pub fn password_id(person: PersonId) -> CredentialId {
     id_of_hash(&digest(b"hansard password", person.as_bytes()))
 }
+
+/// Returns the id of a user's second factor. Each user has at most one.
+pub fn totp_id(person: PersonId) -> CredentialId {
+    id_of_hash(&digest(b"hansard totp", person.as_bytes()))
+}
+
+/// The id of the credential of kind [`CredentialKind::UploadSecret`].
+pub const UPLOAD_SECRET_ID: CredentialId = CredentialId::from_bytes(*b"hansard uploads.");
 
 /// Derives a passkey's credential id from the id that its authenticator assigned.
 pub fn passkey_id(raw: &[u8]) -> CredentialId {

@@ -47,6 +47,12 @@ pub(crate) mod row_kind {
     pub(crate) const EMOJI_PERIOD: u8 = 26;
     /// A single row: the numbers of the imports that may still be open.
     pub(crate) const OPEN_IMPORTS: u8 = 27;
+    /// Keyed by user: the groups and zones that they have left.
+    pub(crate) const FORMER: u8 = 28;
+    /// A single row: the part of the audit log that has yet to be searched for former groups.
+    pub(crate) const FORMER_BACKFILL: u8 = 29;
+    /// A single row: when an active user last left a group to which a rule applies.
+    pub(crate) const LAST_EXEMPTION: u8 = 30;
 }
 
 pub(crate) fn key(row_kind: u8, id: &[u8; 16]) -> [u8; 17] {

@@ -32,6 +32,18 @@ pub(in crate::meta) fn ever_owned<R: Rows>(rows: &R, owner: PersonId) -> Result<
     (level >= GOVERNED_CONTENT).then(|| linked(rows, row_kind::OWNED_BOT, owner)).transpose()
 }
 
+/// Returns up to `limit` of all bots, in the order of their ids.
+pub fn bots_after<R: Rows>(rows: &R, after: Option<PersonId>, limit: usize) -> Result<BTreeSet<PersonId>, R::Error> {
+    let prefix = [row_kind::BOT_OWNER];
+    let from = after.map_or(prefix.to_vec(), |bot| keys::end_of(&key(row_kind::BOT_OWNER, bot.as_bytes())));
+    let mut found = BTreeSet::new();
+    rows.scan(Table::Keeping, &from, &keys::end_of(&prefix), false, &mut |pair, _| {
+        found.extend(PersonId::from_slice(&pair[1..17]));
+        found.len() < limit
+    })?;
+    Ok(found)
+}
+
 /// Adds the bots of the users whom a hold or scope covers.
 pub(in crate::meta) fn with_bots<R: Rows>(rows: &R, mut reach: ResolvedExtent) -> Result<ResolvedExtent, R::Error> {
     if let Some(people) = &mut reach.people {
@@ -122,7 +134,7 @@ fn linked<R: Rows>(rows: &R, kind: u8, from: PersonId) -> Result<BTreeSet<Person
 }
 
 /// A user's bots, including those in uncommitted changes.
-fn bots_of(stage: &Stage<'_>, owner: PersonId) -> Result<BTreeSet<PersonId>, ReadFailed> {
+pub(in crate::meta) fn bots_of(stage: &Stage<'_>, owner: PersonId) -> Result<BTreeSet<PersonId>, ReadFailed> {
     let (prefix, mut found) =
         (key(row_kind::OWNED_BOT, owner.as_bytes()), linked(&stage.rows, row_kind::OWNED_BOT, owner)?);
     let staged = stage.changed(Table::Keeping).filter_map(|pair| pair.strip_prefix(&prefix[..]));

@@ -2,7 +2,7 @@
 
 use std::{sync::Arc, time::Duration};
 
-use hansard_domain::{Refusal, RequestId, ShardId};
+use hansard_domain::{RequestId, ShardId};
 use hansard_proto::{
     cluster::v1::{self as wire, node_call::Call, node_reply::Outcome},
     convert::{self, optional_id_of_bytes},
@@ -14,7 +14,7 @@ use hansard_proto::{
 use super::{
     cluster::{coordination, operate, status_view},
     compliance::{abuse, audit, audit_search, audited_access, dry_run, erasure, policy, quarantine, reviews},
-    identity::{accounts, deferrals, ownerless_bots, people},
+    identity::{accounts, deferrals, people, restricted_bots},
     legacy,
     reads::{self, ReadContext, batch::Confirmed},
     rooms::{branches, claims, history, hooks, imports, lookups},
@@ -40,8 +40,36 @@ pub(super) fn span(id: u64, traceparent: &str) -> tracing::Span {
     span
 }
 
-/// Handles any call that is not a proposal.
-pub(super) async fn answer(node: &Arc<Node>, call: wire::NodeCall, confirmed: Confirmed) -> Result<Outcome, Status> {
+/// Handles any call that is not a proposal. The reply says whether a change is provisional, and whether a refusal has yet
+/// to be recorded, so that no handler has to.
+pub(super) async fn answer(node: &Arc<Node>, call: wire::NodeCall, confirmed: Confirmed) -> wire::NodeReply {
+    let (id, shard) = (call.id, ShardId::from_slice(&call.shard).unwrap_or(ShardId::META));
+    let is_change = call.call.as_ref().is_some_and(Call::is_change);
+    let (result, is_recorded) = refusals::track(outcome(node, call, confirmed)).await;
+    let result = match result {
+        // A claim's outcome has its own mark.
+        Ok(outcome) if is_change && !matches!(outcome, Outcome::Proposed(_)) => {
+            is_provisional(node, shard).await.map(|provisional| (outcome, provisional))
+        }
+        result => result.map(|outcome| (outcome, false)),
+    };
+    let unrecorded = result.is_err() && !is_recorded;
+    let (outcome, provisional) = result.unwrap_or_else(|status| (Outcome::Status(status), false));
+    wire::NodeReply { id, outcome: Some(outcome), provisional, unrecorded }
+}
+
+/// Whether the change that a call has just made is stored at only one site.
+async fn is_provisional(node: &Node, shard: ShardId) -> Result<bool, Status> {
+    if shard == ShardId::META {
+        return Ok(serves_isolated(node, shard) || node.member.host.meta().is_none_or(|meta| meta.is_provisional()));
+    }
+    let Some(shard) = node.member.host.get(shard) else { return Ok(true) };
+    // A retry may have found its outcome in the rows, without waiting for a second site.
+    shard.wait_for_offsite().await.map_err(reply::proposing)?;
+    Ok(shard.provisional_index().is_provisional())
+}
+
+async fn outcome(node: &Arc<Node>, call: wire::NodeCall, confirmed: Confirmed) -> Result<Outcome, Status> {
     let shard = ShardId::from_slice(&call.shard).unwrap_or(ShardId::META);
     match dispatch(node, call, confirmed).await {
         // The router reached the right node, so the unreachable leader is the leader of `meta`.
@@ -62,8 +90,17 @@ fn serves_isolated(node: &Node, shard: ShardId) -> bool {
 
 async fn dispatch(node: &Arc<Node>, call: wire::NodeCall, confirmed: Confirmed) -> Result<Outcome, Status> {
     let view = node.member.view().ok_or_else(|| reply::not_leader(None))?;
-    let principal = call.principal.as_ref().map(|principal| caller::check(node, principal, &view)).transpose()?;
+    let mut principal = call.principal.as_ref().map(|principal| caller::check(node, principal, &view)).transpose()?;
     let body = call.call.as_ref().ok_or_else(|| crate::error::invalid("the call is empty"))?;
+    if let Some(bot) = &mut principal
+        && call.principal.as_ref().is_some_and(|caller| !caller.owner.is_empty())
+        && let Some(refusal) = restricted_bots::restriction(node, *bot).await?
+    {
+        *bot = Principal { is_restricted: true, operator: false, ..*bot };
+        if let Some(response) = restricted_bots::response(&call, *bot, refusal) {
+            return response;
+        }
+    }
     if let Call::ResolvePerson(params) = body {
         return people::resolve(node, principal, params).await.map(Outcome::Person);
     }
@@ -76,6 +113,7 @@ async fn dispatch(node: &Arc<Node>, call: wire::NodeCall, confirmed: Confirmed) 
         Call::CountGuess(attempt) => {
             return coordination::count_password_attempt(node, attempt).await.map(Outcome::Guess);
         }
+        Call::CopyGuess(attempt) => return coordination::copy_password_attempt(node, attempt).map(Outcome::Guess),
         Call::CountLeavers(params) => {
             return coordination::count_deprovisioned(node, principal, params).await.map(Outcome::Leavers);
         }
@@ -94,9 +132,8 @@ async fn dispatch(node: &Arc<Node>, call: wire::NodeCall, confirmed: Confirmed) 
         _ => {}
     }
     let principal = principal.ok_or_else(no_principal)?;
-    let is_ownerless = ownerless_bots::is_ownerless(node, call.principal.as_ref()).await?;
-    let cx =
-        ReadContext { node, view: &view, call: &call, caller: principal, is_ownerless, as_of_us: None, inline: None };
+
+    let cx = ReadContext { node, view: &view, call: &call, caller: principal, as_of_us: None, inline: None };
     if call.as_of {
         return Box::pin(as_of(cx, body)).await.map(Outcome::AsOf);
     }
@@ -106,9 +143,7 @@ async fn dispatch(node: &Arc<Node>, call: wire::NodeCall, confirmed: Confirmed) 
     if let Call::ReadShards(read) = body {
         return Box::pin(reads::batch::handle(&cx, read, confirmed)).await.map(Outcome::ShardResponses);
     }
-    if is_ownerless && let Some(response) = ownerless_bots::restricted_response(body) {
-        return response;
-    }
+
     if let Some(response) = Box::pin(legacy::handle(&cx, body)).await? {
         return Ok(response);
     }
@@ -130,6 +165,11 @@ async fn dispatch(node: &Arc<Node>, call: wire::NodeCall, confirmed: Confirmed) 
         Call::ReadPolicy(params) => return policy::read_policy(node, principal, params).await.map(Outcome::Policy),
         Call::ScanKeeping(params) => return audit::scan(node, principal, params).await.map(Outcome::Keeping),
         Call::ReadNotes(params) => return accounts::notes(node, principal, params).await.map(Outcome::Notes),
+        Call::RecordOffboarding(params) => {
+            principal.require_operator(node).await?;
+            audit::record_list_access(node, principal, params.summary.clone()).await?;
+            return Ok(Outcome::Done(wire::Done::default()));
+        }
         Call::Search(params) => {
             let (site, timeout) = (&node.member.config.site, Duration::from_millis(call.deadline_ms.into()));
             let person = convert::bytes(principal.person);
@@ -155,7 +195,7 @@ async fn as_of(cx: ReadContext<'_>, body: &Call) -> Result<wire::AsOf, Status> {
     let (cx, response) = (ReadContext { as_of_us: Some(time_us), ..cx }, wire::AsOf { time_us, ..Default::default() });
     match body {
         Call::Read(read) => Ok(wire::AsOf { response: reads::handle(&cx, read).await?, ..response }),
-        Call::ReadHistory(_) if cx.is_ownerless => Err(status::from_refusal(Refusal::OwnerGone)),
+
         Call::ReadHistory(params) => {
             let page = follower_reads::read_as_of(&shard, history::query(&shard, cx.caller, params)?).await?;
             Ok(wire::AsOf { history: Some(history::page_to_wire(page, Duration::ZERO)), ..response })

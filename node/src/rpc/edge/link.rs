@@ -4,6 +4,7 @@ use std::{sync::Arc, time::Duration};
 
 use bytes::Bytes;
 use futures_util::FutureExt;
+use hansard_domain::meta::identity::delegation::is_posting;
 use hansard_domain::{PersonId, Refusal, RoomId, ShardId, meta::MetaView};
 use hansard_failpoint::{self as failpoint, Point};
 use hansard_proto::{
@@ -20,6 +21,7 @@ use super::{
     calls, reads,
     rooms::proposals::{self, BatchContext, RoutedProposal},
 };
+use crate::bots;
 use crate::{
     fanout::{self, StoredRooms},
     links::Link,
@@ -253,6 +255,7 @@ impl PendingCall {
             Err(status) => return self.reply(Err(status)),
         };
         let provisional_index = shard.provisional_index();
+        let checking_node = (!is_posting(&request.action)).then(|| self.node.clone());
         let answer = move |outcome| {
             let answer = proposals::proposed(&self.node, outcome, provisional_index.is_provisional());
             self.reply(answer);
@@ -269,9 +272,10 @@ impl PendingCall {
         drop(entered);
         poll_or_spawn(span, async move {
             let work = async {
-                match held {
-                    Some(held) => held.submit(&shard, request).await,
-                    None => shard.submit(request).await,
+                match (held, checking_node) {
+                    (Some(held), _) => held.submit(&shard, request).await,
+                    (None, Some(node)) => Box::pin(bots::submit(&node, &shard, request)).await,
+                    (None, None) => shard.submit(request).await,
                 }
             };
             let outcome = tokio::time::timeout(deadline, work).await;
@@ -291,20 +295,33 @@ impl PendingCall {
             calls::answer(&self.node, call, confirmed).await
         };
         let answer = tokio::time::timeout(deadline, answer).await;
-        self.reply(answer.unwrap_or_else(|_| Err(timed_out())));
+        let id = self.id;
+        self.send(answer.unwrap_or_else(|_| refuse(id, timed_out())));
     }
 
     fn reply(self, result: Result<Outcome, Status>) {
-        failpoint::pass(Point::LinkReply);
-        let outcome = match result {
-            Ok(Outcome::Proposed(proposed)) => return self.outbox.proposed(self.id, proposed, self.permit),
-            Ok(outcome) => outcome,
-            Err(status) => {
-                self.node.counters.refused(&status::reason_of(&status).unwrap_or_default());
-                Outcome::Status(status)
+        let id = self.id;
+        match result {
+            Ok(Outcome::Proposed(proposed)) => {
+                failpoint::pass(Point::LinkReply);
+                self.outbox.proposed(id, proposed, self.permit);
             }
-        };
-        self.outbox.reply(wire::NodeReply { id: self.id, outcome: Some(outcome) }, Some(self.permit));
+            result => self.send(wire::NodeReply {
+                id,
+                outcome: Some(result.unwrap_or_else(Outcome::Status)),
+                ..Default::default()
+            }),
+        }
+    }
+
+    fn send(self, reply: wire::NodeReply) {
+        match &reply.outcome {
+            Some(Outcome::Proposed(proposed)) => return self.reply(Ok(Outcome::Proposed(*proposed))),
+            Some(Outcome::Status(status)) => self.node.counters.refused(&status::reason_of(status).unwrap_or_default()),
+            _ => {}
+        }
+        failpoint::pass(Point::LinkReply);
+        self.outbox.reply(reply, Some(self.permit));
     }
 }
 
@@ -316,7 +333,7 @@ fn deadline(ms: u32) -> Duration {
 }
 
 fn refuse(id: u64, status: Status) -> wire::NodeReply {
-    wire::NodeReply { id, outcome: Some(Outcome::Status(status)) }
+    wire::NodeReply { id, outcome: Some(Outcome::Status(status)), ..Default::default() }
 }
 
 fn overloaded() -> Status {

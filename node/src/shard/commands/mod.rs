@@ -6,6 +6,7 @@ mod containment;
 mod hooks;
 pub(super) mod imports;
 mod internal;
+mod membership;
 mod message_effects;
 mod prepare;
 mod profile_history;

@@ -28,6 +28,18 @@ impl ShardHandle {
         Ok(Outcome::Refused(refusal))
     }
 
+    /// Refuses a request for a reason that replicas cannot check, unless an earlier attempt has an outcome.
+    pub(crate) async fn refuse_unless_done(
+        &self,
+        request: &ProposeRequest,
+        refusal: Refusal,
+    ) -> Result<Outcome, ProposeError> {
+        match self.find_outcome(request, false).await? {
+            Some(first) => Ok(first),
+            None => self.refuse(request, refusal).await,
+        }
+    }
+
     /// Refuses a request that the locally applied facts forbid.
     ///
     /// The refusal goes through the log, so that apply decides and remembers it: an earlier attempt of the same request

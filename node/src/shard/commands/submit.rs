@@ -6,6 +6,7 @@ use hansard_domain::{Action, Content, Facts, Outcome, Refusal, RuleId};
 use hansard_failpoint::{self as failpoint, Point};
 use hansard_policy::{Permit, check, decide};
 
+use super::membership::affects_bots;
 use crate::shard::error::{ProposeError, unreadable};
 use crate::shard::handle::ShardHandle;
 use crate::shard::policy::room_policy::PolicyEpoch;
@@ -62,7 +63,7 @@ impl ShardHandle {
             return Ok(outcome);
         }
         if matches!(request.action, Action::SaveDraft { .. }) && self.rules.forbids_drafts() {
-            return Box::pin(self.refuse_draft(&request)).await;
+            return Box::pin(self.refuse_unless_done(&request, Refusal::DraftsOff)).await;
         }
         if let Action::ScheduleWithFiles { room, source: source @ 1.., .. } = request.action {
             return Box::pin(self.submit_with_moved_files(request, content, (room, source))).await;
@@ -72,14 +73,6 @@ impl ShardHandle {
             return Box::pin(self.submit_with_mentions(ProposeRequest { action, ..request }, content)).await;
         }
         self.submit_admitted(ProposeRequest { action, ..request }, content).await
-    }
-
-    /// Refuses to save a draft, unless an earlier attempt saved it before the policy changed.
-    async fn refuse_draft(&self, request: &ProposeRequest) -> Result<Outcome, ProposeError> {
-        match self.find_outcome(request, false).await? {
-            Some(first) => Ok(first),
-            None => self.refuse(request, Refusal::DraftsOff).await,
-        }
     }
 
     /// Schedules a message with the attachments of the scheduled message at `source`, whose keys clients never see.
@@ -148,6 +141,9 @@ impl ShardHandle {
                 }
                 if let Some(note) = self.screen(epoch, &rows, &mut item, &content).map_err(unreadable)? {
                     return self.refuse_with_note(item, note).await;
+                }
+                if affects_bots(&action) {
+                    return Box::pin(self.change_membership(epoch, item)).await;
                 }
                 // Automatic messages skip the auto-reply lookup. Caching the permit then would make the next message
                 // skip it too.

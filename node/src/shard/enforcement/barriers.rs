@@ -93,7 +93,8 @@ impl ShardHandle {
         let removal = self.system_command(Action::Remove { room, person }, &content, RuleId::PolicySeparates);
         let item = Permitted { policy_version: epoch.policy_version, ..removal };
         // A refusal is ignored: if the user has already left, the goal is met.
-        self.propose_and_learn(epoch, item).await.map(drop)
+        self.propose_and_learn(epoch, item).await?;
+        Box::pin(self.remove_stranded_bots(room, person)).await
     }
 
     /// Adds an explanatory note to a refusal that is caused by another member of the room, not by the actor and the

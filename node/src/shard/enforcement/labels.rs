@@ -15,7 +15,7 @@ impl Rules {
         let [Some(author), _] = labels::unseen_authors(rows, room, u64::MAX, PersonId::SYSTEM)? else {
             return Ok(false);
         };
-        let barred = policy.separated_from(self.segments_of(&[author])?[0]);
+        let barred = policy.separated_from(self.segments_since(author)?);
         if barred.is_empty() {
             return Ok(false);
         }
@@ -45,12 +45,16 @@ impl ShardHandle {
         let Some(policy) = self.rules.policy().filter(|policy| !policy.is_common(room)) else {
             return Ok([name, topic]);
         };
-        if name.is_empty() || policy.separated_from(self.rules.segments_of(&[reader])?[0]).is_empty() {
+        let own = self.rules.segments_of(&[reader])?[0];
+        if name.is_empty() || policy.separated_from(own).is_empty() {
             return Ok([name, topic]);
         }
-        let is_barred = |author: Option<PersonId>| -> Result<bool, StoreError> {
-            let meeting = author.map(|author| self.rules.may_meet([reader, author], self.now_us())).transpose()?;
-            Ok(meeting == Some(Meeting::Never))
+        let is_barred = |author: Option<(PersonId, i64)>| -> Result<bool, StoreError> {
+            let theirs = author
+                .filter(|(author, _)| *author != reader)
+                .map(|author| self.rules.segments_since(author))
+                .transpose()?;
+            Ok(theirs.is_some_and(|theirs| policy.may_meet(own, theirs, false).meeting == Meeting::Never))
         };
         let [name_by, topic_by] = labels::unseen_authors(rows, room, head, reader)?;
         let name = if is_barred(name_by)? { labels::placeholder(room) } else { name };

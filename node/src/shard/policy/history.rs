@@ -1,5 +1,7 @@
 //! Decides whether the policy lets a user who joins a room read its earlier messages.
 
+use std::collections::BTreeMap;
+
 use hansard_domain::meta::compliance::policy::{Policy, Zone};
 use hansard_domain::read::branches::governed_as;
 use hansard_domain::{PersonId, RoomId, read};
@@ -21,10 +23,17 @@ pub(in crate::shard) fn may_read_history(
         return Ok(false);
     }
     let scope = (policy, governed_as(rows, room)?);
-    rules.rosters.with(rows, (term, room), |roster| {
-        Ok(roster.current.is_readable_by(rules, scope, person, now_us)?
-            && roster.former.is_readable_by(rules, scope, person, now_us)?)
-    })
+    let mut moved = BTreeMap::new();
+    let is_readable = rules.rosters.with(rows, (term, room), |roster| {
+        for members in [&mut roster.current, &mut roster.former] {
+            if !members.is_readable_by(rules, scope, person, now_us)? {
+                return Ok(false);
+            }
+            moved.extend(members.formerly_barred(rules, scope, person, now_us)?);
+        }
+        Ok(true)
+    })?;
+    Ok(is_readable && !read::members::was_any_present(rows, room, &moved)?)
 }
 
 /// Like [`may_read_history`], for a private room, which must also share its history. A user from whom the policy

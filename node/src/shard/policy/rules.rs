@@ -10,6 +10,7 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError, RwLock};
 use hansard_domain::limits::{MAX_PAGE, MAX_PAGE_BYTES};
 use hansard_domain::meta::MetaView;
 use hansard_domain::meta::compliance::policy::{self, Policy, Segments};
+use hansard_domain::meta::identity::principal_of;
 use hansard_domain::read::{record, record_size};
 use hansard_domain::{Meeting, PersonId, RoomId, ShardId};
 use hansard_policy::rules::Screen;
@@ -267,6 +268,18 @@ impl Rules {
         Ok(all)
     }
 
+    /// Returns the segments that a user had earlier, each with the time until which they had them.
+    pub(super) fn former_segments(&self, user: PersonId) -> Result<Vec<(Segments, i64)>, StoreError> {
+        let Some((rows, policy)) = self.meta()?.zip(self.policy()) else { return Ok(Vec::new()) };
+        policy::former_segments(&rows, &policy, user)
+    }
+
+    /// Returns all segments that a user has had since a time. They apply to what the user wrote then.
+    pub(crate) fn segments_since(&self, (user, since_us): (PersonId, i64)) -> Result<Segments, StoreError> {
+        let former = self.former_segments(user)?.into_iter().filter(|(_, until_us)| since_us < *until_us);
+        Ok(former.fold(self.segments_of(&[user])?[0], |all, (segments, _)| all.union(segments)))
+    }
+
     /// Returns each user's segments, and whether [`Rules::changed_since`] will report their next change. That is
     /// certain only for cached users: the owner of an uncached bot is unknown, for example.
     pub(super) fn tracked_segments(&self, users: &[PersonId]) -> Result<Vec<(Segments, bool)>, StoreError> {
@@ -310,6 +323,10 @@ impl Rules {
             meeting => return Ok(meeting),
         }
         let Some(rows) = self.meta()? else { return Ok(Meeting::Ask) };
+        // A user and their own bots need no approved contact.
+        if principal_of(&rows, pair[0])? == principal_of(&rows, pair[1])? {
+            return Ok(Meeting::Free);
+        }
         let contact = policy::contact(&rows, pair)?.is_some_and(|contact| contact.is_active(now_us));
         Ok(policy.may_meet(sides[0], sides[1], contact).meeting)
     }

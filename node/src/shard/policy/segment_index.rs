@@ -17,6 +17,8 @@ pub(in crate::shard) struct SegmentIndex {
     pub(super) groups: BTreeMap<Segments, SegmentGroup>,
     /// The users whom the next query looks up.
     pub(super) pending: BTreeSet<PersonId>,
+    /// The users who have left a segment: what they had, and until when.
+    pub(super) moved: BTreeMap<PersonId, Vec<(Segments, i64)>>,
 }
 
 /// Users with the same segments. Each is in exactly one of the two sets.
@@ -41,6 +43,7 @@ impl SegmentIndex {
 
     pub(super) fn remove(&mut self, user: PersonId) {
         self.pending.remove(&user);
+        self.moved.remove(&user);
         let Some(segments) = self.users.remove(&user).flatten() else { return };
         let Some(group) = self.groups.get_mut(&segments) else { return };
         group.approved.remove(&user);

@@ -59,6 +59,13 @@ impl SegmentIndex {
             self.remove(*user);
             self.users.insert(*user, Some(segments));
             self.groups.entry(segments).or_default().others.insert(*user);
+            let former = rules.former_segments(*user)?;
+            if !former.is_empty() {
+                self.moved.insert(
+                    *user,
+                    former.into_iter().map(|(left, until_us)| (segments.union(left), until_us)).collect(),
+                );
+            }
             if !is_tracked {
                 self.pending.insert(*user);
             }
@@ -139,6 +146,31 @@ impl SegmentIndex {
             }
         }
         Ok(true)
+    }
+
+    /// Returns the users whose earlier messages `reader` may not read, each with the time until which that holds.
+    pub(super) fn formerly_barred(
+        &mut self,
+        rules: &Rules,
+        (policy, room): (&Policy, RoomId),
+        reader: PersonId,
+        now_us: i64,
+    ) -> Result<Vec<(PersonId, i64)>, StoreError> {
+        self.refresh(rules)?;
+        let (own, mut found) = (rules.segments_of(&[reader])?[0], Vec::new());
+        for (writer, former) in self.moved.iter().filter(|(writer, _)| **writer != reader) {
+            let last_barred = |is_contact| {
+                let bars = |theirs| {
+                    policy.screens_for(theirs, own)
+                        || (!policy.is_common(room) && policy.may_meet(theirs, own, is_contact).meeting.bars())
+                };
+                former.iter().filter(|(theirs, _)| bars(*theirs)).map(|(_, until_us)| (*writer, *until_us)).max()
+            };
+            if last_barred(false).is_some() {
+                found.extend(last_barred(rules.may_meet([*writer, reader], now_us)? == Meeting::Contact));
+            }
+        }
+        Ok(found)
     }
 
     /// Whether all these users may share the room, without relying on contacts between individual users.

@@ -206,7 +206,11 @@ impl Sessions {
     /// clock may be ahead.
     pub fn revoke_person(&self, person: PersonId, epoch: u64) {
         self.close_before_epoch(person, epoch, &revoked());
-        // The user's bots must reconnect. If their owner has been deactivated, the nodes then refuse them.
+        self.renew_bots(person);
+    }
+
+    /// Makes a user's bots reconnect, so that nodes check their access again.
+    fn renew_bots(&self, person: PersonId) {
         let text = "the account of this bot's owner has changed: reconnect with the same token";
         let status = refuse::unavailable(reason::ROLE_CHANGED, text);
         let order = CloseOrder { status, after: Some(Duration::ZERO) };
@@ -224,6 +228,7 @@ impl Sessions {
         let text = "your role has changed: reconnect with the same token";
         let status = refuse::unavailable(reason::ROLE_CHANGED, text);
         self.close_before_epoch(person, epoch, &CloseOrder { status, after: Some(Duration::ZERO) });
+        self.renew_bots(person);
     }
 
     fn close_before_epoch(&self, person: PersonId, epoch: u64, order: &CloseOrder) {

@@ -384,27 +384,7 @@ fn classify_status(status: Status) -> AttemptError {
 fn is_final_refusal(status: &Status, call: &NodeCall) -> bool {
     status::retry_after(status).is_none()
         && status::code_of(status) != Code::Unauthenticated
-        && !(call.call.as_ref().is_some_and(is_change) && status::is_unstored_refusal(status))
-}
-
-/// Returns whether a call asks a shard to commit something.
-fn is_change(call: &Call) -> bool {
-    matches!(
-        call,
-        Call::Propose(_)
-            | Call::Claim(_)
-            | Call::ChangeMeta(_)
-            | Call::Operate(_)
-            | Call::ResolvePerson(_)
-            | Call::AskReview(_)
-            | Call::EnterBranch(_)
-            | Call::ReuseRoom(_)
-            | Call::EraseContents(_)
-            | Call::Quarantine(_)
-            | Call::ClaimConversation(_)
-            | Call::ImportRoom(_)
-            | Call::ImportItems(_)
-    )
+        && !(call.call.as_ref().is_some_and(Call::is_change) && status::is_unstored_refusal(status))
 }
 
 /// Returns the leader that a `NOT_LEADER` status names.

@@ -6,6 +6,7 @@ use hansard_proto::cluster::v1::Proposed;
 use hansard_proto::cluster::v1::node_reply::Outcome;
 use tokio::sync::oneshot;
 
+use super::marks::Marks;
 use crate::inbox::{CallResult, Inbox, ProposalOutcome};
 use crate::requests::proposal::Committed;
 
@@ -13,7 +14,7 @@ use crate::requests::proposal::Committed;
 #[derive(Debug)]
 pub enum Caller {
     /// A future that awaits this single call.
-    Call(oneshot::Sender<CallResult>),
+    Call(oneshot::Sender<(CallResult, Marks)>),
     /// A session, with the number of its proposal. Sessions receive their responses in batches.
     Session(Arc<Inbox>, u32),
 }
@@ -31,15 +32,15 @@ impl ResponseBatch {
                 let Committed { seq, time_us, provisional } = committed;
                 let proposed = Proposed { seq, time_us, provisional, ..Proposed::default() };
                 // The caller may have stopped waiting.
-                drop(caller.send(Ok(Outcome::Proposed(proposed))));
+                drop(caller.send((Ok(Outcome::Proposed(proposed)), Marks::default())));
             }
             Caller::Session(inbox, number) => self.enqueue(inbox, number, ProposalOutcome::Committed(committed)),
         }
     }
 
-    pub(super) fn deliver(&mut self, caller: Caller, result: CallResult) {
+    pub(super) fn deliver(&mut self, caller: Caller, result: CallResult, marks: Marks) {
         match caller {
-            Caller::Call(caller) => drop(caller.send(result)),
+            Caller::Call(caller) => drop(caller.send((result, marks))),
             Caller::Session(inbox, number) => {
                 let outcome = match result {
                     Ok(Outcome::Proposed(Proposed { seq, time_us, provisional, .. })) => {

@@ -21,6 +21,7 @@ use tonic::Code;
 
 use super::batch::{Batches, Item};
 use super::caller::{Caller, ResponseBatch};
+use super::marks::{self, Marks};
 use super::near::RoundTrip;
 use super::waiting::{Waiting, WaitingCalls};
 use super::window::{QueuedCall, Window};
@@ -83,7 +84,8 @@ impl Conn {
         let id = self.put(waiting, |id| Item::Call(Box::new(NodeCall { id, ..call })))?;
         self.kick();
         let forget = ForgetOnDrop { conn: self, id };
-        let response = receiver.await.unwrap_or(Err(Lost::Unknown));
+        let (response, reported) = receiver.await.unwrap_or((Err(Lost::Unknown), Marks::default()));
+        marks::add(reported, matches!(response, Ok(Outcome::Status(_))));
         // The code that delivered the response has already removed the call, so the guard must not run.
         std::mem::forget(forget);
         response
@@ -167,11 +169,13 @@ impl Conn {
                 responses.committed(waiting.caller, Committed { seq, time_us, provisional: false });
             }
         }
-        for NodeReply { id, outcome } in others {
+        for NodeReply { id, outcome, provisional, unrecorded } in others {
             if let Some(outcome) = outcome
                 && let Some(waiting) = state.remove(id)
             {
-                responses.deliver(waiting.caller, Ok(outcome));
+                let provisional =
+                    provisional || matches!(&outcome, Outcome::Proposed(proposed) if proposed.provisional);
+                responses.deliver(waiting.caller, Ok(outcome), Marks { provisional, unrecorded });
             }
         }
         let writer = state.release_held();
@@ -200,7 +204,7 @@ impl Conn {
         };
         wake(writer);
         let mut responses = ResponseBatch::default();
-        lost.into_iter().for_each(|call| responses.deliver(call.caller, Err(why)));
+        lost.into_iter().for_each(|call| responses.deliver(call.caller, Err(why), Marks::default()));
         responses.wake_sessions();
     }
 
@@ -276,7 +280,7 @@ fn fail_evicted(lost: Vec<(u64, Waiting)>, why: Lost, own: u64) -> bool {
         if id == own {
             includes_own = true;
         } else {
-            responses.deliver(call.caller, Err(why));
+            responses.deliver(call.caller, Err(why), Marks::default());
         }
     }
     responses.wake_sessions();

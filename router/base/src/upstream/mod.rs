@@ -7,6 +7,7 @@ mod conn;
 mod feeds;
 mod growth;
 mod link;
+pub mod marks;
 mod near;
 mod pages;
 mod shards;

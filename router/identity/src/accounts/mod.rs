@@ -6,6 +6,7 @@
 //!
 //! Passwords and passkeys are opaque to this module. Every change has a request id, which a retry must repeat.
 
+pub(crate) mod factors;
 mod secret;
 
 use bytes::Bytes;
@@ -26,6 +27,7 @@ use hansard_proto::convert::bytes;
 use hansard_proto::rpc::Status;
 use hansard_proto::status;
 use hansard_router_base::directory::Target;
+use hansard_router_base::limits::CALL_TIMEOUT;
 use hansard_router_base::principal::{Principal, Scopes};
 use hansard_router_base::refuse::unexpected_response;
 use hansard_router_base::upstream::Upstream;
@@ -280,9 +282,15 @@ impl<'a> Accounts<'a> {
         max_attempts: u32,
     ) -> Result<Option<Duration>, Status> {
         let (account, address) = (truncate(account, 256).to_owned(), address.to_owned());
-        let call = Call::CountGuess(wire::CountGuess { account, address, right, most: max_attempts });
-        match self.upstream.call(None, Target::Meta, call).await? {
+        let attempt = wire::CountGuess { account, address, right, most: max_attempts };
+        match self.upstream.call(None, Target::Meta, Call::CountGuess(attempt.clone())).await? {
             Outcome::Guess(response) => {
+                if response.wait_ms == 0 {
+                    // The copies are sent in any case, so distant nodes need not delay the sign-in.
+                    let copies = self.upstream.call_all(None, Call::CopyGuess(attempt), CALL_TIMEOUT);
+                    let _ = tokio::time::timeout(Duration::from_millis(20), copies).await;
+                }
+
                 Ok((response.wait_ms > 0).then(|| Duration::from_millis(response.wait_ms.into())))
             }
             _ => Err(unexpected_response().into_status()),

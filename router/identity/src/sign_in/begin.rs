@@ -18,6 +18,9 @@ use crate::accounts::{Holder, Secret};
 /// How long to wait for this router to learn that a user's sessions were revoked.
 const REVOCATION_TIMEOUT: Duration = Duration::from_secs(10);
 
+/// How long after a revocation a new session is valid.
+pub(super) const REVOCATION_SECOND: Duration = Duration::from_millis(1_100);
+
 /// The cookie that holds a browser's session.
 pub(super) const COOKIE: &str = "hansard";
 
@@ -79,7 +82,7 @@ pub(super) async fn revoke_all_and_begin(
     holder: &Holder,
 ) -> Result<HeaderValue, Status> {
     sign_in.identity.accounts().end_all(holder, RequestId::from_bytes(sign_in.identity.entropy.id())).await?;
-    sleep(Duration::from_millis(1_100)).await;
+    sleep(REVOCATION_SECOND).await;
     // Calls with the old epoch are refused, so wait for the new epoch. Routers learn it within a second unless they are
     // overloaded.
     let newest = || sign_in.identity.directory.person_revoked(holder.person).1;

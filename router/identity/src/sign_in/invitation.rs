@@ -17,10 +17,11 @@ use serde::Deserialize;
 use serde_json::json;
 
 use super::SignIn;
-use super::begin::{begin, cookie_response, revoke_all_and_begin};
+use super::begin::{REVOCATION_SECOND, begin, cookie_response, revoke_all_and_begin};
 use super::hashing::check_new;
 use super::passwords::check_offered;
 use super::request::{OwnPageRequest, Refused, peer};
+use super::second_factor;
 use crate::accounts::{HeldCredential, Secret};
 
 /// The maximum length of a user name, in bytes.
@@ -73,18 +74,31 @@ pub(super) async fn accept(State(sign_in): State<Arc<SignIn>>, own: OwnPageReque
             sign_in.passwords.hash(guest.password, &*sign_in.identity.entropy).await?
         }
     };
-    let holder = sign_in.identity.accounts().accept(&secret, &guest.user_name, &guest.name, &hash).await?;
+    let accounts = sign_in.identity.accounts();
+    // A reset link replaces only the password.
+    if let Some(person) = held.credential.attributes.id(Attribute::Guest)
+        && let Some(user) = accounts.by_id(person).await?
+    {
+        second_factor::check(&sign_in, &own, (&user, false), &accounts.factors(&user, false).await?).await?;
+    }
+    let holder = accounts.accept(&secret, &guest.user_name, &guest.name, &hash).await?;
+    let factors = accounts.factors(&holder, false).await?;
+    let request = || RequestId::from_bytes(sign_in.identity.entropy.id());
+    if factors.is_required && factors.totp.is_none() && !factors.has_passkey && !hash.is_empty() {
+        // The password is set. The user now signs in with it, and sets up the second factor there.
+        if held.credential.attributes.has(Attribute::Guest) {
+            accounts.end_all(&holder, request()).await?;
+            tokio::time::sleep(REVOCATION_SECOND).await;
+        }
+        return Err(second_factor::setup_needed(&sign_in).into());
+    }
     if held.credential.attributes.id(Attribute::Guest).is_none() {
         return Ok(cookie_response(begin(&sign_in, &own.site, &own.headers, &own.peer, (&holder, false)).await?));
     }
     // A user who resets their password by choosing a passkey has still lost the old password. Others may know it, so
     // remove it.
-    if hash.is_empty() && sign_in.identity.accounts().password(holder.person).await?.is_some() {
-        sign_in
-            .identity
-            .accounts()
-            .end(&holder, RequestId::from_bytes(sign_in.identity.entropy.id()), password_id(holder.person))
-            .await?;
+    if hash.is_empty() && accounts.password(holder.person).await?.is_some() {
+        accounts.end(&holder, request(), password_id(holder.person)).await?;
     }
     Ok(cookie_response(revoke_all_and_begin(&sign_in, &own, &holder).await?))
 }

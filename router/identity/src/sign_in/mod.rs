@@ -16,8 +16,10 @@ mod passkeys;
 mod passwords;
 mod redirect;
 mod request;
+mod second_factor;
 mod session;
 mod site;
+mod totp;
 mod webauthn;
 
 use std::sync::Arc;
@@ -88,6 +90,8 @@ pub fn routes() -> Router<Arc<SignIn>> {
         .route("/v1/session/token", post(session::token))
         .route("/v1/session/end", post(session::end))
         .route("/v1/account/password", post(passwords::change_password))
+        .route("/v1/account/totp/begin", post(second_factor::begin_setup))
+        .route("/v1/account/totp/finish", post(second_factor::finish_setup))
         .route("/v1/account/passkey/begin", post(passkeys::begin_registration))
         .route("/v1/account/passkey/finish", post(passkeys::finish_registration))
 }

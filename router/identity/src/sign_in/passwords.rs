@@ -12,9 +12,10 @@ use serde::Deserialize;
 use tonic::Code;
 
 use super::SignIn;
-use super::begin::{begin, cookie_response, revoke_all_and_begin};
+use super::begin::{cookie_response, revoke_all_and_begin};
 use super::hashing::check_new;
 use super::request::{OwnPageRequest, Refused};
+use super::second_factor;
 use crate::accounts::Holder;
 
 #[derive(Deserialize)]
@@ -52,7 +53,7 @@ pub(super) async fn sign_in(State(sign_in): State<Arc<SignIn>>, own: OwnPageRequ
         }
     };
     sign_in.identity.accounts().count_guess(&account, &own.peer.host(), true, 0).await?;
-    Ok(cookie_response(begin(&sign_in, &own.site, &own.headers, &own.peer, (&holder, operator)).await?))
+    Ok(second_factor::sign_in(&sign_in, &own, (&holder, operator)).await?)
 }
 
 /// Checks the credentials against LDAP. Returns the user and whether the directory makes them an operator, or `None` if

@@ -122,7 +122,7 @@ fn encoding_failure_frame(call: Option<u64>, error: &json::JsonError) -> String 
     let text = "this router cannot encode the response as JSON";
     let status = Some(status::new(tonic::Code::Internal, reason::INTERNAL, text));
     let frame = match call {
-        Some(id) => Frame::Reply(Reply { id, outcome: status.map(reply::Outcome::Status) }),
+        Some(id) => Frame::Reply(Reply { id, provisional: false, outcome: status.map(reply::Outcome::Status) }),
         None => Frame::Refusal(Refusal { status, ..Refusal::default() }),
     };
     json::encode(&ConnectResponse { frame: Some(frame) }).expect("the router's own refusal can be encoded as JSON")
@@ -132,7 +132,7 @@ fn too_large(id: u64, found: usize) -> Frame {
     let text = format!("the response has {found} bytes, but the limit is {REPLY_BYTES}; request a smaller page");
     let limit = [("limit", REPLY_BYTES.to_string())];
     let status = status::with_metadata(tonic::Code::ResourceExhausted, reason::REPLY_TOO_LARGE, text, limit);
-    Frame::Reply(Reply { id, outcome: Some(reply::Outcome::Status(status)) })
+    Frame::Reply(Reply { id, provisional: false, outcome: Some(reply::Outcome::Status(status)) })
 }
 
 #[cfg(test)]
@@ -149,7 +149,7 @@ mod tests {
     }
 
     fn json_round_trip(body: prost_types::Any) -> ConnectResponse {
-        let reply = Reply { id: 7, outcome: Some(reply::Outcome::Body(body)) };
+        let reply = Reply { id: 7, provisional: false, outcome: Some(reply::Outcome::Body(body)) };
         let bytes = Codec::Json.encode_bounded(Frame::Reply(reply));
         assert!(bytes.len() <= REPLY_BYTES, "{} bytes", bytes.len());
         json::decode(std::str::from_utf8(&bytes).unwrap()).unwrap()
@@ -177,11 +177,14 @@ mod tests {
             history((0..MAX_PAGE).map(|_| event(MAX_PAGE_BYTES / MAX_PAGE)).collect()),
             pack(&ListRoomsResponse { rooms, ..ListRoomsResponse::default() }),
         ] {
-            let Some(Frame::Reply(Reply { id: 7, outcome })) = json_round_trip(body.clone()).frame else { panic!() };
+            let Some(Frame::Reply(Reply { id: 7, provisional: false, outcome })) = json_round_trip(body.clone()).frame
+            else {
+                panic!()
+            };
             assert!(matches!(outcome, Some(reply::Outcome::Body(read)) if read.value.len() == body.value.len()));
         }
         let huge = history((0..few * 2).map(|_| event(MAX_TEXT_BYTES)).collect());
-        let Some(Frame::Reply(Reply { id: 7, outcome: Some(reply::Outcome::Status(status)) })) =
+        let Some(Frame::Reply(Reply { id: 7, provisional: false, outcome: Some(reply::Outcome::Status(status)) })) =
             json_round_trip(huge).frame
         else {
             panic!("expected an error reply with the call's id");

@@ -193,7 +193,7 @@ pub(super) fn refuse_malformed(about: FrameIds, status: Status, out: &mut Vec<Ef
 fn refuse_call(id: u64, status: Status, out: &mut Vec<Effect>) {
     out.push(Effect::Refused(status.clone()));
     let outcome = Some(reply::Outcome::Status(status));
-    out.push(Effect::Send(Box::new(Frame::Reply(Reply { id, outcome }))));
+    out.push(Effect::Send(Box::new(Frame::Reply(Reply { id, provisional: false, outcome }))));
 }
 
 fn refused(request_id: &str, room: &str, fault: Fault, out: &mut Vec<Effect>) {

@@ -228,14 +228,15 @@ impl Session {
         });
     }
 
-    pub fn on_reply(&mut self, id: u64, result: Result<prost_types::Any, Status>, out: &mut Vec<Effect>) {
+    /// `result` has the response, and whether the call made a provisional change.
+    pub fn on_reply(&mut self, id: u64, result: Result<(prost_types::Any, bool), Status>, out: &mut Vec<Effect>) {
         let State::Open(open) = &mut self.state else { return };
         open.calls -= 1;
-        let outcome = match result {
-            Ok(body) => reply::Outcome::Body(body),
-            Err(status) => reply::Outcome::Status(status),
+        let (outcome, provisional) = match result {
+            Ok((body, provisional)) => (reply::Outcome::Body(body), provisional),
+            Err(status) => (reply::Outcome::Status(status), false),
         };
-        out.push(Effect::Send(Box::new(Frame::Reply(Reply { id, outcome: Some(outcome) }))));
+        out.push(Effect::Send(Box::new(Frame::Reply(Reply { id, outcome: Some(outcome), provisional }))));
     }
 
     pub fn on_page(&mut self, now: Instant, request: PageRequest, result: Result<Page, Status>, out: &mut Vec<Effect>) {

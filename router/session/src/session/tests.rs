@@ -229,7 +229,7 @@ fn calls_are_bounded_and_answered_by_id() {
     }
     assert_eq!(refused(&handle_frame(&mut session, now, RequestFrame::Call(Call::default()))), "OVERLOADED");
     let mut out = Vec::new();
-    session.on_reply(3, Ok(prost_types::Any::default()), &mut out);
+    session.on_reply(3, Ok(Default::default()), &mut out);
     assert!(matches!(sent(&out)[..], [Frame::Reply(reply)] if reply.id == 3));
 }
 

@@ -168,7 +168,7 @@ impl FakeNode {
     }
 
     fn reply(&self, link: u64, id: u64, outcome: Outcome) {
-        let replies = vec![NodeReply { id, outcome: Some(outcome) }];
+        let replies = vec![NodeReply { id, outcome: Some(outcome), ..Default::default() }];
         if let Some(link) = self.links.lock().unwrap().get(&link) {
             link.sender.try_send(Ok(LinkResponse { replies, ..LinkResponse::default() })).unwrap();
         }

@@ -2557,6 +2557,18 @@ class Api:
             {"invitation": invitation, "account_ends": account_ends},
         )
 
+    async def offboard_person(
+        self, *, request_id: str | None = None, person: str | None = None, dry_run: bool | None = None
+    ) -> v1.OffboardPersonResponse:
+        """For operators: deactivates a user, lists what they leave behind, and records that list as an audit event.
+        It also works for a user who is already deactivated. Requires feature level 5."""
+        return await self._caller.call(
+            "hansard.v1.OperatorService/OffboardPerson",
+            v1.OffboardPersonRequest,
+            v1.OffboardPersonResponse,
+            {"request_id": request_id, "person": person, "dry_run": dry_run},
+        )
+
     async def get_policy(self, *, version: int | None = None) -> v1.GetPolicyResponse:
         """For operators: returns the policy as a TOML file."""
         return await self._caller.call(

@@ -25,6 +25,7 @@ class CredentialKind(int, metaclass=_enum_type_wrapper.EnumTypeWrapper):
     CREDENTIAL_KIND_PASSWORD: _ClassVar[CredentialKind]
     CREDENTIAL_KIND_PASSKEY: _ClassVar[CredentialKind]
     CREDENTIAL_KIND_INVITATION: _ClassVar[CredentialKind]
+    CREDENTIAL_KIND_TOTP: _ClassVar[CredentialKind]
 
 class ActState(int, metaclass=_enum_type_wrapper.EnumTypeWrapper):
     __slots__ = ()
@@ -38,6 +39,7 @@ CREDENTIAL_KIND_TOKEN: CredentialKind
 CREDENTIAL_KIND_PASSWORD: CredentialKind
 CREDENTIAL_KIND_PASSKEY: CredentialKind
 CREDENTIAL_KIND_INVITATION: CredentialKind
+CREDENTIAL_KIND_TOTP: CredentialKind
 ACT_STATE_UNSPECIFIED: ActState
 ACT_STATE_OPEN: ActState
 ACT_STATE_DONE: ActState

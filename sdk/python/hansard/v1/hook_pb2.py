@@ -26,41 +26,41 @@ from google.protobuf import timestamp_pb2 as google_dot_protobuf_dot_timestamp__
 from hansard.v1 import event_pb2 as hansard_dot_v1_dot_event__pb2
 
 
-DESCRIPTOR = _descriptor_pool.Default().AddSerializedFile(b'\n\x15hansard/v1/hook.proto\x12\nhansard.v1\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x16hansard/v1/event.proto\"\xc0\x02\n\x04Hook\x12\n\n\x02id\x18\x01 \x01(\t\x12\x0c\n\x04room\x18\x02 \x01(\t\x12\"\n\x04kind\x18\x03 \x01(\x0e\x32\x14.hansard.v1.HookKind\x12\x0c\n\x04name\x18\x04 \x01(\t\x12\x0f\n\x07\x63reator\x18\x05 \x01(\t\x12+\n\x07\x63reated\x18\x06 \x01(\x0b\x32\x1a.google.protobuf.Timestamp\x12\x16\n\x0e\x61llow_mentions\x18\x07 \x01(\x08\x12\x0f\n\x07\x63ommand\x18\x08 \x01(\t\x12\x0c\n\x04host\x18\t \x01(\t\x12\x0b\n\x03url\x18\n \x01(\t\x12$\n\x05state\x18\x0b \x01(\x0e\x32\x15.hansard.v1.HookState\x12\x15\n\rdelivered_seq\x18\x0c \x01(\x04\x12-\n\x0clast_failure\x18\r \x01(\x0b\x32\x17.hansard.v1.HookFailure\"\x89\x01\n\x0bHookFailure\x12)\n\x04\x63ode\x18\x01 \x01(\x0e\x32\x1b.hansard.v1.HookFailureCode\x12\x13\n\x0bhttp_status\x18\x02 \x01(\r\x12(\n\x04time\x18\x03 \x01(\x0b\x32\x1a.google.protobuf.Timestamp\x12\x10\n\x08\x61ttempts\x18\x04 \x01(\r\"\xca\x01\n\x11\x43reateHookRequest\x12\x12\n\nrequest_id\x18\x01 \x01(\t\x12\x0c\n\x04room\x18\x02 \x01(\t\x12\"\n\x04kind\x18\x03 \x01(\x0e\x32\x14.hansard.v1.HookKind\x12\x0c\n\x04name\x18\x04 \x01(\t\x12\x13\n\x0bsecret_hash\x18\x05 \x01(\x0c\x12\x16\n\x0esigning_secret\x18\x06 \x01(\x0c\x12\x0b\n\x03url\x18\x07 \x01(\t\x12\x0f\n\x07\x63ommand\x18\x08 \x01(\t\x12\x16\n\x0e\x61llow_mentions\x18\t \x01(\x08\"I\n\x12\x43reateHookResponse\x12\x1e\n\x04hook\x18\x01 \x01(\x0b\x32\x10.hansard.v1.Hook\x12\x13\n\x0bprovisional\x18\x02 \x01(\x08\" \n\x10ListHooksRequest\x12\x0c\n\x04room\x18\x01 \x01(\t\"4\n\x11ListHooksResponse\x12\x1f\n\x05hooks\x18\x01 \x03(\x0b\x32\x10.hansard.v1.Hook\"p\n\x11RotateHookRequest\x12\x12\n\nrequest_id\x18\x01 \x01(\t\x12\x0c\n\x04room\x18\x02 \x01(\t\x12\x0c\n\x04hook\x18\x03 \x01(\t\x12\x13\n\x0bsecret_hash\x18\x04 \x01(\x0c\x12\x16\n\x0esigning_secret\x18\x05 \x01(\x0c\"6\n\x12RotateHookResponse\x12\x0b\n\x03seq\x18\x01 \x01(\x04\x12\x13\n\x0bprovisional\x18\x02 \x01(\x08\"Q\n\x11ResumeHookRequest\x12\x12\n\nrequest_id\x18\x01 \x01(\t\x12\x0c\n\x04room\x18\x02 \x01(\t\x12\x0c\n\x04hook\x18\x03 \x01(\t\x12\x0c\n\x04skip\x18\x04 \x01(\x08\"6\n\x12ResumeHookResponse\x12\x0b\n\x03seq\x18\x01 \x01(\x04\x12\x13\n\x0bprovisional\x18\x02 \x01(\x08\"C\n\x11RevokeHookRequest\x12\x12\n\nrequest_id\x18\x01 \x01(\t\x12\x0c\n\x04room\x18\x02 \x01(\t\x12\x0c\n\x04hook\x18\x03 \x01(\t\"6\n\x12RevokeHookResponse\x12\x0b\n\x03seq\x18\x01 \x01(\x04\x12\x13\n\x0bprovisional\x18\x02 \x01(\x08*\xbe\x01\n\tHookState\x12\x1a\n\x16HOOK_STATE_UNSPECIFIED\x10\x00\x12\x15\n\x11HOOK_STATE_ACTIVE\x10\x01\x12\x16\n\x12HOOK_STATE_FAILING\x10\x02\x12\x15\n\x11HOOK_STATE_PAUSED\x10\x03\x12\x16\n\x12HOOK_STATE_BLOCKED\x10\x04\x12\x18\n\x14HOOK_STATE_NO_ACCESS\x10\x05\x12\x1d\n\x19HOOK_STATE_SECRET_REVOKED\x10\x06*\xc2\x02\n\x0fHookFailureCode\x12!\n\x1dHOOK_FAILURE_CODE_UNSPECIFIED\x10\x00\x12\x19\n\x15HOOK_FAILURE_CODE_DNS\x10\x01\x12)\n%HOOK_FAILURE_CODE_ADDRESS_NOT_ALLOWED\x10\x02\x12 \n\x1cHOOK_FAILURE_CODE_CONNECTION\x10\x03\x12\x19\n\x15HOOK_FAILURE_CODE_TLS\x10\x04\x12\x1d\n\x19HOOK_FAILURE_CODE_TIMEOUT\x10\x05\x12\x1e\n\x1aHOOK_FAILURE_CODE_REDIRECT\x10\x06\x12!\n\x1dHOOK_FAILURE_CODE_HTTP_STATUS\x10\x07\x12\'\n#HOOK_FAILURE_CODE_ANSWER_NOT_POSTED\x10\x08\x32\x8b\x03\n\x0bHookService\x12K\n\nCreateHook\x12\x1d.hansard.v1.CreateHookRequest\x1a\x1e.hansard.v1.CreateHookResponse\x12H\n\tListHooks\x12\x1c.hansard.v1.ListHooksRequest\x1a\x1d.hansard.v1.ListHooksResponse\x12K\n\nRotateHook\x12\x1d.hansard.v1.RotateHookRequest\x1a\x1e.hansard.v1.RotateHookResponse\x12K\n\nResumeHook\x12\x1d.hansard.v1.ResumeHookRequest\x1a\x1e.hansard.v1.ResumeHookResponse\x12K\n\nRevokeHook\x12\x1d.hansard.v1.RevokeHookRequest\x1a\x1e.hansard.v1.RevokeHookResponseb\x06proto3')
+DESCRIPTOR = _descriptor_pool.Default().AddSerializedFile(b'\n\x15hansard/v1/hook.proto\x12\nhansard.v1\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x16hansard/v1/event.proto\"\xd2\x02\n\x04Hook\x12\n\n\x02id\x18\x01 \x01(\t\x12\x0c\n\x04room\x18\x02 \x01(\t\x12\"\n\x04kind\x18\x03 \x01(\x0e\x32\x14.hansard.v1.HookKind\x12\x0c\n\x04name\x18\x04 \x01(\t\x12\x0f\n\x07\x63reator\x18\x05 \x01(\t\x12+\n\x07\x63reated\x18\x06 \x01(\x0b\x32\x1a.google.protobuf.Timestamp\x12\x16\n\x0e\x61llow_mentions\x18\x07 \x01(\x08\x12\x0f\n\x07\x63ommand\x18\x08 \x01(\t\x12\x0c\n\x04host\x18\t \x01(\t\x12\x0b\n\x03url\x18\n \x01(\t\x12$\n\x05state\x18\x0b \x01(\x0e\x32\x15.hansard.v1.HookState\x12\x15\n\rdelivered_seq\x18\x0c \x01(\x04\x12-\n\x0clast_failure\x18\r \x01(\x0b\x32\x17.hansard.v1.HookFailure\x12\x10\n\x08orphaned\x18\x0e \x01(\x08\"\x89\x01\n\x0bHookFailure\x12)\n\x04\x63ode\x18\x01 \x01(\x0e\x32\x1b.hansard.v1.HookFailureCode\x12\x13\n\x0bhttp_status\x18\x02 \x01(\r\x12(\n\x04time\x18\x03 \x01(\x0b\x32\x1a.google.protobuf.Timestamp\x12\x10\n\x08\x61ttempts\x18\x04 \x01(\r\"\xca\x01\n\x11\x43reateHookRequest\x12\x12\n\nrequest_id\x18\x01 \x01(\t\x12\x0c\n\x04room\x18\x02 \x01(\t\x12\"\n\x04kind\x18\x03 \x01(\x0e\x32\x14.hansard.v1.HookKind\x12\x0c\n\x04name\x18\x04 \x01(\t\x12\x13\n\x0bsecret_hash\x18\x05 \x01(\x0c\x12\x16\n\x0esigning_secret\x18\x06 \x01(\x0c\x12\x0b\n\x03url\x18\x07 \x01(\t\x12\x0f\n\x07\x63ommand\x18\x08 \x01(\t\x12\x16\n\x0e\x61llow_mentions\x18\t \x01(\x08\"I\n\x12\x43reateHookResponse\x12\x1e\n\x04hook\x18\x01 \x01(\x0b\x32\x10.hansard.v1.Hook\x12\x13\n\x0bprovisional\x18\x02 \x01(\x08\" \n\x10ListHooksRequest\x12\x0c\n\x04room\x18\x01 \x01(\t\"4\n\x11ListHooksResponse\x12\x1f\n\x05hooks\x18\x01 \x03(\x0b\x32\x10.hansard.v1.Hook\"p\n\x11RotateHookRequest\x12\x12\n\nrequest_id\x18\x01 \x01(\t\x12\x0c\n\x04room\x18\x02 \x01(\t\x12\x0c\n\x04hook\x18\x03 \x01(\t\x12\x13\n\x0bsecret_hash\x18\x04 \x01(\x0c\x12\x16\n\x0esigning_secret\x18\x05 \x01(\x0c\"6\n\x12RotateHookResponse\x12\x0b\n\x03seq\x18\x01 \x01(\x04\x12\x13\n\x0bprovisional\x18\x02 \x01(\x08\"Q\n\x11ResumeHookRequest\x12\x12\n\nrequest_id\x18\x01 \x01(\t\x12\x0c\n\x04room\x18\x02 \x01(\t\x12\x0c\n\x04hook\x18\x03 \x01(\t\x12\x0c\n\x04skip\x18\x04 \x01(\x08\"6\n\x12ResumeHookResponse\x12\x0b\n\x03seq\x18\x01 \x01(\x04\x12\x13\n\x0bprovisional\x18\x02 \x01(\x08\"C\n\x11RevokeHookRequest\x12\x12\n\nrequest_id\x18\x01 \x01(\t\x12\x0c\n\x04room\x18\x02 \x01(\t\x12\x0c\n\x04hook\x18\x03 \x01(\t\"6\n\x12RevokeHookResponse\x12\x0b\n\x03seq\x18\x01 \x01(\x04\x12\x13\n\x0bprovisional\x18\x02 \x01(\x08*\xbe\x01\n\tHookState\x12\x1a\n\x16HOOK_STATE_UNSPECIFIED\x10\x00\x12\x15\n\x11HOOK_STATE_ACTIVE\x10\x01\x12\x16\n\x12HOOK_STATE_FAILING\x10\x02\x12\x15\n\x11HOOK_STATE_PAUSED\x10\x03\x12\x16\n\x12HOOK_STATE_BLOCKED\x10\x04\x12\x18\n\x14HOOK_STATE_NO_ACCESS\x10\x05\x12\x1d\n\x19HOOK_STATE_SECRET_REVOKED\x10\x06*\xc2\x02\n\x0fHookFailureCode\x12!\n\x1dHOOK_FAILURE_CODE_UNSPECIFIED\x10\x00\x12\x19\n\x15HOOK_FAILURE_CODE_DNS\x10\x01\x12)\n%HOOK_FAILURE_CODE_ADDRESS_NOT_ALLOWED\x10\x02\x12 \n\x1cHOOK_FAILURE_CODE_CONNECTION\x10\x03\x12\x19\n\x15HOOK_FAILURE_CODE_TLS\x10\x04\x12\x1d\n\x19HOOK_FAILURE_CODE_TIMEOUT\x10\x05\x12\x1e\n\x1aHOOK_FAILURE_CODE_REDIRECT\x10\x06\x12!\n\x1dHOOK_FAILURE_CODE_HTTP_STATUS\x10\x07\x12\'\n#HOOK_FAILURE_CODE_ANSWER_NOT_POSTED\x10\x08\x32\x8b\x03\n\x0bHookService\x12K\n\nCreateHook\x12\x1d.hansard.v1.CreateHookRequest\x1a\x1e.hansard.v1.CreateHookResponse\x12H\n\tListHooks\x12\x1c.hansard.v1.ListHooksRequest\x1a\x1d.hansard.v1.ListHooksResponse\x12K\n\nRotateHook\x12\x1d.hansard.v1.RotateHookRequest\x1a\x1e.hansard.v1.RotateHookResponse\x12K\n\nResumeHook\x12\x1d.hansard.v1.ResumeHookRequest\x1a\x1e.hansard.v1.ResumeHookResponse\x12K\n\nRevokeHook\x12\x1d.hansard.v1.RevokeHookRequest\x1a\x1e.hansard.v1.RevokeHookResponseb\x06proto3')
 
 _globals = globals()
 _builder.BuildMessageAndEnumDescriptors(DESCRIPTOR, _globals)
 _builder.BuildTopDescriptorsAndMessages(DESCRIPTOR, 'hansard.v1.hook_pb2', _globals)
 if not _descriptor._USE_C_DESCRIPTORS:
   DESCRIPTOR._loaded_options = None
-  _globals['_HOOKSTATE']._serialized_start=1360
-  _globals['_HOOKSTATE']._serialized_end=1550
-  _globals['_HOOKFAILURECODE']._serialized_start=1553
-  _globals['_HOOKFAILURECODE']._serialized_end=1875
+  _globals['_HOOKSTATE']._serialized_start=1378
+  _globals['_HOOKSTATE']._serialized_end=1568
+  _globals['_HOOKFAILURECODE']._serialized_start=1571
+  _globals['_HOOKFAILURECODE']._serialized_end=1893
   _globals['_HOOK']._serialized_start=95
-  _globals['_HOOK']._serialized_end=415
-  _globals['_HOOKFAILURE']._serialized_start=418
-  _globals['_HOOKFAILURE']._serialized_end=555
-  _globals['_CREATEHOOKREQUEST']._serialized_start=558
-  _globals['_CREATEHOOKREQUEST']._serialized_end=760
-  _globals['_CREATEHOOKRESPONSE']._serialized_start=762
-  _globals['_CREATEHOOKRESPONSE']._serialized_end=835
-  _globals['_LISTHOOKSREQUEST']._serialized_start=837
-  _globals['_LISTHOOKSREQUEST']._serialized_end=869
-  _globals['_LISTHOOKSRESPONSE']._serialized_start=871
-  _globals['_LISTHOOKSRESPONSE']._serialized_end=923
-  _globals['_ROTATEHOOKREQUEST']._serialized_start=925
-  _globals['_ROTATEHOOKREQUEST']._serialized_end=1037
-  _globals['_ROTATEHOOKRESPONSE']._serialized_start=1039
-  _globals['_ROTATEHOOKRESPONSE']._serialized_end=1093
-  _globals['_RESUMEHOOKREQUEST']._serialized_start=1095
-  _globals['_RESUMEHOOKREQUEST']._serialized_end=1176
-  _globals['_RESUMEHOOKRESPONSE']._serialized_start=1178
-  _globals['_RESUMEHOOKRESPONSE']._serialized_end=1232
-  _globals['_REVOKEHOOKREQUEST']._serialized_start=1234
-  _globals['_REVOKEHOOKREQUEST']._serialized_end=1301
-  _globals['_REVOKEHOOKRESPONSE']._serialized_start=1303
-  _globals['_REVOKEHOOKRESPONSE']._serialized_end=1357
-  _globals['_HOOKSERVICE']._serialized_start=1878
-  _globals['_HOOKSERVICE']._serialized_end=2273
+  _globals['_HOOK']._serialized_end=433
+  _globals['_HOOKFAILURE']._serialized_start=436
+  _globals['_HOOKFAILURE']._serialized_end=573
+  _globals['_CREATEHOOKREQUEST']._serialized_start=576
+  _globals['_CREATEHOOKREQUEST']._serialized_end=778
+  _globals['_CREATEHOOKRESPONSE']._serialized_start=780
+  _globals['_CREATEHOOKRESPONSE']._serialized_end=853
+  _globals['_LISTHOOKSREQUEST']._serialized_start=855
+  _globals['_LISTHOOKSREQUEST']._serialized_end=887
+  _globals['_LISTHOOKSRESPONSE']._serialized_start=889
+  _globals['_LISTHOOKSRESPONSE']._serialized_end=941
+  _globals['_ROTATEHOOKREQUEST']._serialized_start=943
+  _globals['_ROTATEHOOKREQUEST']._serialized_end=1055
+  _globals['_ROTATEHOOKRESPONSE']._serialized_start=1057
+  _globals['_ROTATEHOOKRESPONSE']._serialized_end=1111
+  _globals['_RESUMEHOOKREQUEST']._serialized_start=1113
+  _globals['_RESUMEHOOKREQUEST']._serialized_end=1194
+  _globals['_RESUMEHOOKRESPONSE']._serialized_start=1196
+  _globals['_RESUMEHOOKRESPONSE']._serialized_end=1250
+  _globals['_REVOKEHOOKREQUEST']._serialized_start=1252
+  _globals['_REVOKEHOOKREQUEST']._serialized_end=1319
+  _globals['_REVOKEHOOKRESPONSE']._serialized_start=1321
+  _globals['_REVOKEHOOKRESPONSE']._serialized_end=1375
+  _globals['_HOOKSERVICE']._serialized_start=1896
+  _globals['_HOOKSERVICE']._serialized_end=2291
 # @@protoc_insertion_point(module_scope)

@@ -51,7 +51,7 @@ HOOK_FAILURE_CODE_HTTP_STATUS: HookFailureCode
 HOOK_FAILURE_CODE_ANSWER_NOT_POSTED: HookFailureCode
 
 class Hook(_message.Message):
-    __slots__ = ("id", "room", "kind", "name", "creator", "created", "allow_mentions", "command", "host", "url", "state", "delivered_seq", "last_failure")
+    __slots__ = ("id", "room", "kind", "name", "creator", "created", "allow_mentions", "command", "host", "url", "state", "delivered_seq", "last_failure", "orphaned")
     ID_FIELD_NUMBER: _ClassVar[int]
     ROOM_FIELD_NUMBER: _ClassVar[int]
     KIND_FIELD_NUMBER: _ClassVar[int]
@@ -65,6 +65,7 @@ class Hook(_message.Message):
     STATE_FIELD_NUMBER: _ClassVar[int]
     DELIVERED_SEQ_FIELD_NUMBER: _ClassVar[int]
     LAST_FAILURE_FIELD_NUMBER: _ClassVar[int]
+    ORPHANED_FIELD_NUMBER: _ClassVar[int]
     id: str
     room: str
     kind: _event_pb2.HookKind
@@ -78,7 +79,8 @@ class Hook(_message.Message):
     state: HookState
     delivered_seq: int
     last_failure: HookFailure
-    def __init__(self, id: _Optional[str] = ..., room: _Optional[str] = ..., kind: _Optional[_Union[_event_pb2.HookKind, str]] = ..., name: _Optional[str] = ..., creator: _Optional[str] = ..., created: _Optional[_Union[datetime.datetime, _timestamp_pb2.Timestamp, _Mapping]] = ..., allow_mentions: bool = ..., command: _Optional[str] = ..., host: _Optional[str] = ..., url: _Optional[str] = ..., state: _Optional[_Union[HookState, str]] = ..., delivered_seq: _Optional[int] = ..., last_failure: _Optional[_Union[HookFailure, _Mapping]] = ...) -> None: ...
+    orphaned: bool
+    def __init__(self, id: _Optional[str] = ..., room: _Optional[str] = ..., kind: _Optional[_Union[_event_pb2.HookKind, str]] = ..., name: _Optional[str] = ..., creator: _Optional[str] = ..., created: _Optional[_Union[datetime.datetime, _timestamp_pb2.Timestamp, _Mapping]] = ..., allow_mentions: bool = ..., command: _Optional[str] = ..., host: _Optional[str] = ..., url: _Optional[str] = ..., state: _Optional[_Union[HookState, str]] = ..., delivered_seq: _Optional[int] = ..., last_failure: _Optional[_Union[HookFailure, _Mapping]] = ..., orphaned: bool = ...) -> None: ...
 
 class HookFailure(_message.Message):
     __slots__ = ("code", "http_status", "time", "attempts")

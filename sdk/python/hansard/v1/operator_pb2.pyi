@@ -5,12 +5,44 @@ from google.protobuf import timestamp_pb2 as _timestamp_pb2
 from hansard.v1 import account_pb2 as _account_pb2
 from hansard.v1 import person_pb2 as _person_pb2
 from google.protobuf.internal import containers as _containers
+from google.protobuf.internal import enum_type_wrapper as _enum_type_wrapper
 from google.protobuf import descriptor as _descriptor
 from google.protobuf import message as _message
 from collections.abc import Iterable as _Iterable, Mapping as _Mapping
 from typing import ClassVar as _ClassVar, Optional as _Optional, Union as _Union
 
 DESCRIPTOR: _descriptor.FileDescriptor
+
+class OffboardingKind(int, metaclass=_enum_type_wrapper.EnumTypeWrapper):
+    __slots__ = ()
+    OFFBOARDING_KIND_UNSPECIFIED: _ClassVar[OffboardingKind]
+    OFFBOARDING_KIND_SESSION: _ClassVar[OffboardingKind]
+    OFFBOARDING_KIND_TOKEN: _ClassVar[OffboardingKind]
+    OFFBOARDING_KIND_SIGN_IN_METHODS: _ClassVar[OffboardingKind]
+    OFFBOARDING_KIND_INVITATION: _ClassVar[OffboardingKind]
+    OFFBOARDING_KIND_PUSH_SUBSCRIPTIONS: _ClassVar[OffboardingKind]
+    OFFBOARDING_KIND_SCHEDULED_MESSAGES: _ClassVar[OffboardingKind]
+    OFFBOARDING_KIND_BOT: _ClassVar[OffboardingKind]
+    OFFBOARDING_KIND_GUEST_BOT: _ClassVar[OffboardingKind]
+    OFFBOARDING_KIND_DIRECTORY_TOKEN: _ClassVar[OffboardingKind]
+    OFFBOARDING_KIND_INCOMING_WEBHOOK: _ClassVar[OffboardingKind]
+    OFFBOARDING_KIND_OUTGOING_WEBHOOK: _ClassVar[OffboardingKind]
+    OFFBOARDING_KIND_OWNED_ROOM: _ClassVar[OffboardingKind]
+    OFFBOARDING_KIND_MEMBERSHIPS: _ClassVar[OffboardingKind]
+OFFBOARDING_KIND_UNSPECIFIED: OffboardingKind
+OFFBOARDING_KIND_SESSION: OffboardingKind
+OFFBOARDING_KIND_TOKEN: OffboardingKind
+OFFBOARDING_KIND_SIGN_IN_METHODS: OffboardingKind
+OFFBOARDING_KIND_INVITATION: OffboardingKind
+OFFBOARDING_KIND_PUSH_SUBSCRIPTIONS: OffboardingKind
+OFFBOARDING_KIND_SCHEDULED_MESSAGES: OffboardingKind
+OFFBOARDING_KIND_BOT: OffboardingKind
+OFFBOARDING_KIND_GUEST_BOT: OffboardingKind
+OFFBOARDING_KIND_DIRECTORY_TOKEN: OffboardingKind
+OFFBOARDING_KIND_INCOMING_WEBHOOK: OffboardingKind
+OFFBOARDING_KIND_OUTGOING_WEBHOOK: OffboardingKind
+OFFBOARDING_KIND_OWNED_ROOM: OffboardingKind
+OFFBOARDING_KIND_MEMBERSHIPS: OffboardingKind
 
 class CutPersonRequest(_message.Message):
     __slots__ = ("request_id", "person", "reason")
@@ -209,3 +241,37 @@ class InviteGuestResponse(_message.Message):
     CREDENTIAL_FIELD_NUMBER: _ClassVar[int]
     credential: _account_pb2.Credential
     def __init__(self, credential: _Optional[_Union[_account_pb2.Credential, _Mapping]] = ...) -> None: ...
+
+class OffboardPersonRequest(_message.Message):
+    __slots__ = ("request_id", "person", "dry_run")
+    REQUEST_ID_FIELD_NUMBER: _ClassVar[int]
+    PERSON_FIELD_NUMBER: _ClassVar[int]
+    DRY_RUN_FIELD_NUMBER: _ClassVar[int]
+    request_id: str
+    person: str
+    dry_run: bool
+    def __init__(self, request_id: _Optional[str] = ..., person: _Optional[str] = ..., dry_run: bool = ...) -> None: ...
+
+class OffboardPersonResponse(_message.Message):
+    __slots__ = ("items", "incomplete", "record")
+    ITEMS_FIELD_NUMBER: _ClassVar[int]
+    INCOMPLETE_FIELD_NUMBER: _ClassVar[int]
+    RECORD_FIELD_NUMBER: _ClassVar[int]
+    items: _containers.RepeatedCompositeFieldContainer[OffboardingItem]
+    incomplete: bool
+    record: str
+    def __init__(self, items: _Optional[_Iterable[_Union[OffboardingItem, _Mapping]]] = ..., incomplete: bool = ..., record: _Optional[str] = ...) -> None: ...
+
+class OffboardingItem(_message.Message):
+    __slots__ = ("kind", "id", "name", "room", "count")
+    KIND_FIELD_NUMBER: _ClassVar[int]
+    ID_FIELD_NUMBER: _ClassVar[int]
+    NAME_FIELD_NUMBER: _ClassVar[int]
+    ROOM_FIELD_NUMBER: _ClassVar[int]
+    COUNT_FIELD_NUMBER: _ClassVar[int]
+    kind: OffboardingKind
+    id: str
+    name: str
+    room: str
+    count: int
+    def __init__(self, kind: _Optional[_Union[OffboardingKind, str]] = ..., id: _Optional[str] = ..., name: _Optional[str] = ..., room: _Optional[str] = ..., count: _Optional[int] = ...) -> None: ...

@@ -348,11 +348,13 @@ class Call(_message.Message):
     def __init__(self, id: _Optional[int] = ..., method: _Optional[str] = ..., body: _Optional[_Union[_any_pb2.Any, _Mapping]] = ...) -> None: ...
 
 class Reply(_message.Message):
-    __slots__ = ("id", "body", "status")
+    __slots__ = ("id", "body", "status", "provisional")
     ID_FIELD_NUMBER: _ClassVar[int]
     BODY_FIELD_NUMBER: _ClassVar[int]
     STATUS_FIELD_NUMBER: _ClassVar[int]
+    PROVISIONAL_FIELD_NUMBER: _ClassVar[int]
     id: int
     body: _any_pb2.Any
     status: _status_pb2.Status
-    def __init__(self, id: _Optional[int] = ..., body: _Optional[_Union[_any_pb2.Any, _Mapping]] = ..., status: _Optional[_Union[_status_pb2.Status, _Mapping]] = ...) -> None: ...
+    provisional: bool
+    def __init__(self, id: _Optional[int] = ..., body: _Optional[_Union[_any_pb2.Any, _Mapping]] = ..., status: _Optional[_Union[_status_pb2.Status, _Mapping]] = ..., provisional: bool = ...) -> None: ...

@@ -16,16 +16,18 @@ pub(in crate::meta) mod rows;
 mod tests;
 
 pub use crate::meta::command::policy::PolicyAction;
+pub use crate::meta::identity::former::{Former, last_exemption_us};
 pub use crate::meta::model::policy::content::{ContentAction, ContentRule, ReviewShare};
 pub use crate::meta::model::policy::files::{FileRule, is_type_pattern};
 pub use crate::meta::model::policy::hook_targets::{HookTarget, HostPattern};
 pub use crate::meta::model::policy::rules::{Effect, Rule};
+pub use crate::meta::model::policy::second_factor::SecondFactor;
 pub use crate::meta::model::policy::segments::{Segments, Zone};
 pub use crate::meta::model::policy::{Policy, PolicyError, PolicySpec, Segment, Verdict};
 pub use coverage::{CoverageGap, rules_lost_by_policy_change, rules_lost_since};
 pub use read::{
-    Pair, active_policy, affected_users, are_indexed, contact, contact_requests, contacts, is_approved_for, is_open,
-    may_meet, may_share, overdue, policy, segments_and_owner, segments_of, version_of_shard,
+    Pair, active_policy, affected_users, are_indexed, contact, contact_requests, contacts, former_segments,
+    is_approved_for, is_open, may_meet, may_share, overdue, policy, segments_and_owner, segments_of, version_of_shard,
 };
 pub use reviewers::unreviewed;
 pub use rows::{Contact, ContactRequest, ContactRequestState, PolicyRow, as_contact};

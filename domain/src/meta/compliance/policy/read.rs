@@ -9,10 +9,12 @@ use crate::lookup::record::RecordEntry;
 use crate::meta::command::MetaAction;
 use crate::meta::command::account::AccountAction;
 use crate::meta::command::policy::PolicyAction;
+use crate::meta::identity::former;
 use crate::meta::identity::read::{find_person, groups_of};
 use crate::meta::model::attributes::{Attribute, Attributes};
 use crate::meta::model::policy::segments::{Segments, Zone};
 use crate::meta::model::policy::{Policy, Verdict};
+use crate::meta::rows::bots::with_owners;
 use crate::meta::rows::users::account_of;
 use crate::model::policy_head::{HEAD, IndexedContacts, PolicyHead};
 use crate::rules::meeting::Meeting;
@@ -44,6 +46,21 @@ pub fn segments_of<R: Rows>(rows: &R, policy: &Policy, person: PersonId) -> Resu
     Ok(segments_and_owner(rows, policy, person)?.0)
 }
 
+/// Returns the segments and zones that a user had earlier, each with the time until which they had it. A bot also had
+/// those of all its owners.
+pub fn former_segments<R: Rows>(rows: &R, policy: &Policy, person: PersonId) -> Result<Vec<(Segments, i64)>, R::Error> {
+    let owner = account_of(rows, person)?.attributes.id(Attribute::Owner);
+    let mut found = Vec::new();
+    for user in if owner.is_some() { with_owners(rows, person)? } else { vec![person] } {
+        found.extend(former::of(rows, user)?.iter().map(|former| (former.segments(policy), former.until_us)));
+        if user != person && Some(user) != owner {
+            found.push((segments_of(rows, policy, user)?, i64::MAX));
+        }
+    }
+    found.retain(|(segments, _)| !segments.is_empty());
+    Ok(found)
+}
+
 /// Like [`segments_of`], but also returns the owner if the user is a bot.
 pub fn segments_and_owner<R: Rows>(
     rows: &R,
@@ -65,6 +82,10 @@ fn own_segments<R: Rows>(rows: &R, policy: &Policy, person: PersonId) -> Result<
     let attributes = account_of(rows, person)?.attributes;
     let zone = attributes.number(Attribute::Zone).and_then(Zone::from_number);
     let (mut all, mut after) = (policy.of_person(person), None);
+    if attributes.has(Attribute::Inactive) {
+        let retained = former::of(rows, person)?.into_iter().filter(|former| former.is_retained);
+        all = retained.fold(all, |all, former| all.union(former.segments(policy)));
+    }
     loop {
         let groups = groups_of(rows, person, after.as_ref(), MAX_PAGE)?;
         all = groups.items.iter().fold(all, |all, group| all.union(policy.of_group(GroupId::from_bytes(*group))));
@@ -257,6 +278,12 @@ pub fn affected_users<R: Rows>(rows: &R, entry: &RecordEntry) -> Result<Vec<Pers
     Ok(match action {
         Some(MetaAction::Account(AccountAction::ChangeMembers { add, remove, .. })) => [add, remove].concat(),
         Some(MetaAction::Account(AccountAction::ChangeAccount { person, changes, .. })) if moves(&changes) => {
+            vec![person]
+        }
+        // A reactivation ends the groups that the user retained.
+        Some(MetaAction::Account(AccountAction::ChangeAccount { person, changes, .. }))
+            if changes.mentions(Attribute::Inactive) && !former::of(rows, person)?.is_empty() =>
+        {
             vec![person]
         }
         // A user who was enrolled before having an account keeps their id, so look it up instead of using the command's

@@ -4,11 +4,14 @@ pub(in crate::meta) mod content;
 pub(in crate::meta) mod files;
 pub(in crate::meta) mod hook_targets;
 pub(in crate::meta) mod rules;
+pub(in crate::meta) mod second_factor;
 pub(in crate::meta) mod segments;
+#[cfg(test)]
+mod tests;
 
 use crate::base::ids::{GroupId, PersonId, RoomId};
 use crate::base::wire::{CodecError, Reader, Write};
-use crate::level::{ACCOUNTS, DRAFTS, HOOKS, LINK_PREVIEWS};
+use crate::level::{ACCOUNTS, DRAFTS, HOOKS, LINK_PREVIEWS, SECOND_FACTOR};
 use crate::limits::{
     MAX_COMMON_ROOMS, MAX_CONTENT_RULES, MAX_HOOK_TARGETS, MAX_POLICY_BYTES, MAX_POLICY_GROUPS, MAX_POLICY_PEOPLE,
     MAX_POLICY_RULES, MAX_RULE_NAME_BYTES, MAX_RULE_NOTE_BYTES, MAX_SAMPLING_RULES, MAX_SEGMENTS,
@@ -18,6 +21,7 @@ use content::{ContentAction, ContentRule, ReviewShare};
 use files::FileRule;
 use hook_targets::HookTarget;
 use rules::{Effect, Rule, RuleIndex, place};
+use second_factor::SecondFactor;
 use segments::{Segments, Zone};
 
 const VERSION: u8 = 1;
@@ -26,6 +30,8 @@ const CONTACTS_IN_ROOMS: u8 = 1;
 const HAS_HOOK_TARGETS: u8 = 2;
 const HAS_PREVIEW_HOSTS: u8 = 4;
 const FORBIDS_DRAFTS: u8 = 8;
+/// No release has used this flag. The three below it belong to [`SecondFactor`].
+const UNKNOWN_FLAG: u8 = 128;
 
 /// A named set of groups and users.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
@@ -65,6 +71,8 @@ pub struct PolicySpec {
     pub preview_hosts: Vec<HookTarget>,
     /// Whether drafts must stay on users' devices. Requires feature level 4.
     pub forbids_drafts: bool,
+    /// Who cannot sign in with only a password. Requires feature level 5.
+    pub second_factor: SecondFactor,
 }
 
 /// A validated policy, with indexes for evaluating it.
@@ -246,6 +254,7 @@ impl Policy {
     pub fn min_level(&self) -> u64 {
         let level = if self.spec.hook_targets.is_empty() { ACCOUNTS } else { HOOKS };
         let level = if self.spec.forbids_drafts { level.max(DRAFTS) } else { level };
+        let level = if self.spec.second_factor.flags() == 0 { level } else { level.max(SECOND_FACTOR) };
         if self.spec.preview_hosts.is_empty() { level } else { level.max(LINK_PREVIEWS) }
     }
 
@@ -263,6 +272,7 @@ impl Policy {
             hook_targets,
             preview_hosts,
             forbids_drafts,
+            second_factor,
         } = &self.spec;
         let mut out = vec![VERSION];
         out.put_varint(segments.len() as u64);
@@ -288,6 +298,7 @@ impl Policy {
         let flags = (u8::from(*contacts_in_rooms) * CONTACTS_IN_ROOMS)
             | (u8::from(!hook_targets.is_empty()) * HAS_HOOK_TARGETS)
             | (u8::from(*forbids_drafts) * FORBIDS_DRAFTS)
+            | second_factor.flags()
             | (u8::from(!preview_hosts.is_empty()) * HAS_PREVIEW_HOSTS);
         // The encoding ends here if all the following fields are empty or unset.
         if !content.is_empty() || !shares.is_empty() || flags != 0 {
@@ -342,13 +353,12 @@ impl Policy {
             spec.shares = (0..count).map(|_| ReviewShare::decode_from(r)).collect::<Result<_, _>>()?;
             if !r.rest().is_empty() {
                 let flags = r.u8()?;
-                if flags == 0
-                    || flags & !(CONTACTS_IN_ROOMS | HAS_HOOK_TARGETS | HAS_PREVIEW_HOSTS | FORBIDS_DRAFTS) != 0
-                {
+                if flags == 0 || flags & UNKNOWN_FLAG != 0 {
                     return Err(r.malformed());
                 }
                 spec.contacts_in_rooms = flags & CONTACTS_IN_ROOMS != 0;
                 spec.forbids_drafts = flags & FORBIDS_DRAFTS != 0;
+                spec.second_factor = SecondFactor::from_flags(flags);
                 if flags & HAS_PREVIEW_HOSTS != 0 {
                     spec.preview_hosts = hook_targets::decode_counted_from(r)?;
                 }
@@ -382,117 +392,4 @@ fn index<T: Ord + Copy>(segments: &[Segment], of: impl Fn(&Segment) -> &Vec<T>) 
 
 fn find<T: Ord + Copy>(index: &[(T, Segments)], id: T) -> Segments {
     index.binary_search_by_key(&id, |(id, _)| *id).map_or(Segments::NONE, |at| index[at].1)
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    const INSIDE: Segments = Segments::zone(Zone::Inside);
-    const OUTSIDE: Segments = Segments::zone(Zone::Outside);
-
-    /// Returns a policy with a barrier between research and sales. Support may message external users freely, and
-    /// traders need approved contacts.
-    fn policy() -> Policy {
-        let segment = |name: &str, group| Segment {
-            name: name.into(),
-            groups: vec![GroupId::from_bytes([group; 16]), GroupId::from_bytes([9; 16])],
-            people: vec![PersonId::from_bytes([group; 16])],
-        };
-        let rule = |name: &str, effect, between| Rule { name: name.into(), effect, between, note: "ask".into() };
-        let segments = ["research", "sales", "support", "traders"].into_iter().zip(1..);
-        let all = Zone::ALL.into_iter().fold(Segments::NONE, |all, zone| all.union(Segments::zone(zone)));
-        let spec = PolicySpec {
-            segments: segments.map(|(name, group)| segment(name, group)).collect(),
-            rules: vec![
-                rule("open", Effect::Open, [Segments::of(2), OUTSIDE]),
-                rule("wall", Effect::Barrier, [Segments::of(0), Segments::of(1)]),
-                rule("traders", Effect::Contacts, [Segments::of(3), all]),
-            ],
-            approvers: Segments::of(2),
-            contact_days: 90,
-            common_rooms: vec![RoomId::from_bytes([7; 16])],
-            files: vec![FileRule {
-                name: "none to outside".into(),
-                from: all,
-                to: OUTSIDE,
-                types: vec!["video/*".into()],
-                over_bytes: 5,
-                note: "ask".into(),
-            }],
-            ..PolicySpec::default()
-        };
-        Policy::new(spec).expect("a policy")
-    }
-
-    #[test]
-    fn barrier_overrides_contacts_and_contacts_satisfy_approval_rules() {
-        let policy = policy();
-        let of = |segment| Segments::of(segment).union(INSIDE);
-        let decide = |one, other, contact| {
-            let verdict = policy.may_meet(one, other, contact);
-            assert_eq!(verdict, policy.may_meet(other, one, contact), "both ways");
-            (verdict.meeting, verdict.rule.map_or("", |rule| &rule.name))
-        };
-        assert_eq!(decide(of(0), of(1), true), (Meeting::Never, "wall"));
-        assert_eq!(decide(of(0), of(2), false), (Meeting::Free, ""));
-        assert_eq!(decide(of(3), of(0), false), (Meeting::Ask, "traders"));
-        assert_eq!(decide(of(3), of(0), true), (Meeting::Contact, "traders"));
-        assert_eq!(decide(of(2), OUTSIDE, false), (Meeting::Free, "open"));
-        assert_eq!(decide(INSIDE, OUTSIDE, false), (Meeting::Ask, ""), "also without a rule");
-        assert_eq!(decide(OUTSIDE, OUTSIDE, true), (Meeting::Contact, ""));
-        assert_eq!(policy.separated_from(of(0).union(of(2))), Segments::of(1));
-        assert!(policy.separated_from(of(2)).is_empty());
-    }
-
-    #[test]
-    fn groups_and_users_map_to_all_their_segments() {
-        let policy = policy();
-        let all = (0..4).fold(Segments::NONE, |all, segment| all.union(Segments::of(segment)));
-        assert_eq!(policy.of_group(GroupId::from_bytes([9; 16])), all);
-        assert_eq!(policy.of_group(GroupId::from_bytes([2; 16])), Segments::of(1));
-        assert_eq!(policy.of_person(PersonId::from_bytes([4; 16])), Segments::of(3));
-        assert_eq!(policy.of_person(PersonId::from_bytes([5; 16])), Segments::NONE);
-    }
-
-    #[test]
-    fn policies_round_trip_and_invalid_ones_are_rejected() {
-        let policy = policy();
-        let bytes = policy.encode();
-        assert_eq!(Policy::decode(&bytes), Ok(policy.clone()));
-        assert_eq!(Policy::decode(&Policy::default().encode()), Ok(Policy::default()));
-        for len in 0..bytes.len() {
-            assert!(Policy::decode(&bytes[..len]).is_err());
-        }
-        assert!(Policy::decode(&[&bytes[..], &[0, 0]].concat()).is_err(), "empty content rules have a single encoding");
-        let rule = ContentRule { name: "cards".into(), numbers: vec!["card".into()], ..ContentRule::default() };
-        let with = |content, percent| {
-            let shares = vec![ReviewShare { senders: Segments::of(1), percent }];
-            Policy::new(PolicySpec { content, shares, ..policy.spec().clone() })
-        };
-        let texts = with(vec![rule.clone()], 5).expect("a policy");
-        assert_eq!(Policy::decode(&texts.encode()), Ok(texts));
-        assert_eq!(with(vec![rule], 101), Err(PolicyError::Content));
-        assert_eq!(
-            with(vec![ContentRule { name: "nothing".into(), ..ContentRule::default() }], 5),
-            Err(PolicyError::Content)
-        );
-        let changed = |change: &dyn Fn(&mut PolicySpec)| {
-            let mut spec = policy.spec().clone();
-            change(&mut spec);
-            Policy::new(spec).unwrap_err()
-        };
-        assert_eq!(changed(&|it| it.rules[0].between[0] = Segments::of(4)), PolicyError::Side);
-        assert_eq!(changed(&|it| it.rules[0].between[1] = Segments::NONE), PolicyError::Side);
-        assert_eq!(changed(&|it| it.rules[0].name.clear()), PolicyError::Name);
-        assert_eq!(changed(&|it| it.files[0].to = Segments::of(4)), PolicyError::Files);
-        let many = vec![GroupId::default(); MAX_POLICY_GROUPS + 1];
-        assert_eq!(
-            changed(&|it| it.segments[0].groups = many.clone()),
-            PolicyError::TooMany("groups", MAX_POLICY_GROUPS)
-        );
-        let rule = policy.spec().rules[0].clone();
-        let long = Rule { note: "x".repeat(MAX_RULE_NOTE_BYTES), ..rule };
-        assert_eq!(changed(&|it| it.rules = vec![long.clone(); MAX_POLICY_RULES]), PolicyError::TooLong);
-    }
 }

@@ -40,13 +40,23 @@ pub(crate) async fn take_turn(node: &Node, params: &wire::TakeTurn) -> Result<wi
 
 /// Counts a password attempt, and returns how long the caller must wait before the password may be checked.
 pub(crate) async fn count_password_attempt(node: &Node, attempt: &wire::CountGuess) -> Result<wire::Guess, Status> {
-    let wire::CountGuess { account, address, right, most } = attempt;
-    if account.len() > MAX_TEXT_BYTES || address.len() > MAX_TEXT_BYTES {
-        return Err(invalid("the account name or address is too long"));
-    }
     match office::acting_for_meta(&node.member) {
         Some((first, _)) => first.read_index().await.map_err(reply::reading)?,
         None => confirm_meta_leader(node).await?,
+    }
+    count_attempt(node, attempt)
+}
+
+/// Counts an attempt that another node has decided, so that the counts survive a change of leader.
+pub(crate) fn copy_password_attempt(node: &Node, attempt: &wire::CountGuess) -> Result<wire::Guess, Status> {
+    let has_decided = node.member.serving_meta().is_some() || office::acting_for_meta(&node.member).is_some();
+    if has_decided { Ok(wire::Guess::default()) } else { count_attempt(node, attempt) }
+}
+
+fn count_attempt(node: &Node, attempt: &wire::CountGuess) -> Result<wire::Guess, Status> {
+    let wire::CountGuess { account, address, right, most } = attempt;
+    if account.len() > MAX_TEXT_BYTES || address.len() > MAX_TEXT_BYTES {
+        return Err(invalid("the account name or address is too long"));
     }
     let (Throttles { password_attempts, directory_lockouts, .. }, now) = (&node.throttles, Instant::now());
     let result = match (*most > 0, *right) {

@@ -21,6 +21,7 @@ use hansard_storage::ShardRows;
 use tonic::Code;
 
 use super::certificates::missing_offices_at;
+use crate::rpc::refusals;
 use crate::{
     discovery::greeting,
     error::invalid,
@@ -206,7 +207,7 @@ async fn propose_action(
 
 fn done(outcome: Result<MetaOutcome, ProposeError>) -> Result<wire::Done, Status> {
     match outcome.map_err(reply::proposing)? {
-        MetaOutcome::Refused(refusal) => Err(status::from_refusal(refusal)),
+        MetaOutcome::Refused(refusal) => Err(refusals::recorded(refusal)),
         _ => Ok(wire::Done::default()),
     }
 }
@@ -224,7 +225,7 @@ async fn record_placement_order(
         let request = RequestId::from_bytes(node.member.random_bytes());
         let command = meta::command(&node.member, actor, request, MetaAction::OrderPlacement { shard, order });
         match meta::propose(&node.member, command).await.map_err(|error| outcome_unknown(error.to_string()))? {
-            MetaOutcome::Refused(refusal) => return Err(status::from_refusal(refusal)),
+            MetaOutcome::Refused(refusal) => return Err(refusals::recorded(refusal)),
             _ => tracing::info!(%shard, ?order, "recorded an operator's placement override"),
         }
     }

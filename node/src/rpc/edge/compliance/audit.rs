@@ -179,7 +179,7 @@ async fn propose(node: &Arc<Node>, request: RequestId, permit: MetaPermit) -> Re
         Ok(MetaOutcome::Committed { time_us, .. }) => Ok(time_us),
         Ok(MetaOutcome::Refused(refusal)) => {
             node.throttles.refused_accesses.record(person, Instant::now());
-            Err(status::from_refusal(refusal))
+            Err(refusals::recorded(refusal))
         }
         Ok(MetaOutcome::Enrolled { .. }) => Err(status::unknown_outcome("unexpected response type from meta")),
         Err(error) => Err(status::unknown_outcome(error.to_string())),

@@ -67,7 +67,7 @@ pub(crate) async fn release(
     audit::record_access_by_role(node, principal, &params.reason, description).await?;
     match shard.record_file_verdict(officer, Some(request), action, &content).await.map_err(reply::proposing)? {
         Outcome::Committed { .. } => Ok(wire::QuarantinePage::default()),
-        Outcome::Refused(refusal) => Err(status::from_refusal(refusal)),
+        Outcome::Refused(refusal) => Err(refusals::recorded(refusal)),
     }
 }
 

@@ -2,6 +2,7 @@
 
 use std::sync::Arc;
 
+use hansard_domain::level::UPLOAD_SECRET;
 use hansard_domain::limits::MAX_PAGE;
 use hansard_domain::meta::cluster::failover::OFFICE_REACHABLE;
 use hansard_domain::meta::compliance::approvals::{self, ApprovalAction};
@@ -95,7 +96,7 @@ pub(crate) async fn change(
             if is_in_history && refusal.is_final() {
                 profile::note_refused(node, caller.person, request, refusal).await;
             }
-            return Err(status::from_refusal(refusal));
+            return Err(refusals::recorded(refusal));
         }
         MetaOutcome::Enrolled { .. } => return Err(status::unknown_outcome("unexpected response type from meta")),
     };
@@ -201,13 +202,24 @@ pub(crate) async fn credentials(
 ) -> Result<wire::CredentialPage, Status> {
     let replica = replica(node)?;
     if let Some(person) = optional_id_of_bytes::<PersonId>("person", &params.person)? {
-        let found = credentials_of(node, principal.ok_or_else(no_principal)?, person).await?;
+        let caller = principal.ok_or_else(no_principal)?;
+        let found = credentials_of(node, caller, person).await?;
+        let required = replica.view().borrow().policy.spec().second_factor;
+        let user = replica.read_applied(move |rows| domain::person(rows, person)).await.map_err(reply::reading)?;
+        let second_factor_required = user.is_some_and(|user| {
+            let account = &user.account.attributes;
+            let has_role = account.has(identity::Attribute::Operator) || account.has(identity::Attribute::Officer);
+            required.applies(caller.operator || has_role, identity::delegation::is_guest(account))
+        });
         let to_view = |(id, row): (CredentialId, identity::Credential)| {
             // A listing does not need password hashes, so they are left out.
             let row = identity::Credential { data: Default::default(), ..row };
             wire::CredentialView { id: bytes(id), row: row.encode().into(), person: None }
         };
-        return Ok(wire::CredentialPage { credentials: found.into_iter().map(to_view).collect() });
+        return Ok(wire::CredentialPage {
+            credentials: found.into_iter().map(to_view).collect(),
+            second_factor_required,
+        });
     }
     if params.ids.len() > MAX_PAGE {
         return Err(invalid(format!("a request can name at most {MAX_PAGE} credentials")));
@@ -216,6 +228,9 @@ pub(crate) async fn credentials(
     if !params.session.is_empty() {
         let session = params.session.clone();
         ids.extend(read_meta(node, move |rows| identity::credential_by_session(rows, &session)).await?);
+    }
+    if ids == [identity::UPLOAD_SECRET_ID] {
+        create_upload_secret(node).await?;
     }
     let read_rows = |ids: Vec<CredentialId>| {
         move |rows: &ShardRows| -> Result<Vec<_>, StoreError> {
@@ -244,7 +259,20 @@ pub(crate) async fn credentials(
         }
         wire::CredentialView { id: bytes(id), row: row.encode().into(), person: person.map(view) }
     });
-    Ok(wire::CredentialPage { credentials: credentials.collect() })
+    Ok(wire::CredentialPage { credentials: credentials.collect(), second_factor_required: false })
+}
+
+/// Creates the cluster's upload secret when a router first asks for it.
+async fn create_upload_secret(node: &Node) -> Result<(), Status> {
+    let (replica, id, kind) = (replica(node)?, identity::UPLOAD_SECRET_ID, CredentialKind::UploadSecret);
+    let stored = replica.read_applied(move |rows| identity::credential(rows, id)).await.map_err(reply::reading)?;
+    if stored.is_some_and(|row| row.kind == kind) || !node.member.has_level(UPLOAD_SECRET) {
+        return Ok(());
+    }
+    let secret: [u8; 32] = node.member.random_bytes();
+    let (person, attributes, data) = (PersonId::SYSTEM, Default::default(), secret.to_vec().into());
+    let create = MetaAction::Account(AccountAction::MakeCredential { id, kind, person, attributes, data });
+    replica.propose(meta::by_system(&node.member, create)).await.map(drop).map_err(reply::proposing)
 }
 
 /// Lists a user's credentials. The caller must be that user, the bot's owner or an operator.

@@ -8,6 +8,7 @@ use hansard_proto::{cluster::v1 as wire, convert::bytes, rpc::Status, status};
 use hansard_storage::{ShardRows, StoreError};
 
 use super::people::view;
+use crate::rpc::refusals;
 use crate::{
     office::{self, LeaseLeft},
     rpc::{replicas::replica, reply},
@@ -33,7 +34,7 @@ pub(crate) async fn defer_command(
         Trial::Repeated(time_us) => (time_us, true),
         Trial::Refused(refusal) => {
             first.note_refusal(command.actor, None, refusal).await.map_err(reply::proposing)?;
-            return Err(status::from_refusal(refusal));
+            return Err(refusals::recorded(refusal));
         }
         Trial::Defer(..) if signs_in && command.stamp_us > lease.sign_in_until_us => {
             return Err(status::sign_in_period_over());
@@ -42,7 +43,7 @@ pub(crate) async fn defer_command(
             let outcome = first.record_for_meta(command.actor, command.request, defer, &content).await;
             match outcome.map_err(reply::proposing)? {
                 Outcome::Committed { time_us, repeated, .. } => (time_us, repeated),
-                Outcome::Refused(refusal) => return Err(status::from_refusal(refusal)),
+                Outcome::Refused(refusal) => return Err(refusals::recorded(refusal)),
             }
         }
     };
@@ -92,7 +93,7 @@ pub(crate) async fn session(
         Ok(Some(wire::CredentialView { id: bytes(id), row: session.encode().into(), person }))
     };
     let found = replica(node)?.read_applied(query).await.map_err(reply::reading)?;
-    Ok(wire::CredentialPage { credentials: found.into_iter().collect() })
+    Ok(wire::CredentialPage { credentials: found.into_iter().collect(), second_factor_required: false })
 }
 
 /// Adjusts a user's credentials from `meta` for an isolated office: adds the sessions that the office has started, and

@@ -2,9 +2,9 @@
 
 pub(super) mod accounts;
 pub(super) mod deferrals;
-pub(super) mod ownerless_bots;
 pub(super) mod people;
 mod profile;
 mod profile_changes;
+pub(super) mod restricted_bots;
 mod social;
 pub(super) mod visibility;

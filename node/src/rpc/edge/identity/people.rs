@@ -19,6 +19,7 @@ use hansard_proto::{
 use hansard_storage::{ShardRows, StoreError};
 
 use super::{profile, visibility::Visibility};
+use crate::rpc::refusals;
 use crate::{
     error::invalid,
     meta,
@@ -104,7 +105,7 @@ pub(crate) async fn resolve(
             not_before_s,
             ..wire::PersonView::default()
         }),
-        MetaOutcome::Refused(refusal) => Err(status::from_refusal(refusal)),
+        MetaOutcome::Refused(refusal) => Err(refusals::recorded(refusal)),
         MetaOutcome::Committed { .. } => Err(status::unknown_outcome("unexpected response type from meta")),
     }
 }
@@ -117,7 +118,7 @@ async fn change_and_resolve(
     change: AccountAction,
 ) -> Result<wire::PersonView, Status> {
     match replica.propose(meta::by_system(&node.member, MetaAction::Account(change))).await.map_err(reply::proposing)? {
-        MetaOutcome::Refused(refusal) => Err(status::from_refusal(refusal)),
+        MetaOutcome::Refused(refusal) => Err(refusals::recorded(refusal)),
         _ => known(node, params).await,
     }
 }

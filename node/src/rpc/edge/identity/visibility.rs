@@ -50,6 +50,10 @@ impl Visibility {
     }
 
     pub(crate) fn sees(&self, person: PersonId) -> Result<bool, StoreError> {
+        if self.caller.is_some_and(|caller| caller.is_restricted && !caller.provision && caller.person != person) {
+            return Ok(false);
+        }
+
         match &self.viewer {
             Some((rules, caller)) => Ok(!rules.may_meet([*caller, person], self.now_us)?.bars()),
             None => Ok(true),

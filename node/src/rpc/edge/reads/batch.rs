@@ -77,7 +77,7 @@ pub(crate) async fn handle(
     if batch.shards.len() > MAX_SHARDS {
         return Err(invalid("the call has too many shards"));
     }
-    cx.check_owner(&batch.method)?;
+
     let responses = match batch.limit {
         0 => read_each(cx, batch).await?,
         _ => dispatch_list(cx, batch, confirmed).await?,
@@ -170,14 +170,13 @@ async fn read_list<M: Read + List>(
         shards.extend(run);
     }
     let Some(first) = shards.first().cloned() else { return Ok(vec![None; batch.shards.len()]) };
-    let (node, caller, is_ownerless, limit) = (cx.node.clone(), cx.caller, cx.is_ownerless, batch.limit as usize);
+    let (node, caller, limit) = (cx.node.clone(), cx.caller, batch.limit as usize);
     let job = move |_: &ShardRows| {
         let (call, reads_left) = (wire::NodeCall::default(), AtomicUsize::new(EXTRA_READS));
         let read = |index: usize, request: M| {
             reads_left.fetch_add(1, Ordering::Relaxed);
             let inline = Some(Inline { shard: &shards[index], reads_left: &reads_left });
-            let cx =
-                ReadContext { node: &node, view: &view, call: &call, caller, is_ownerless, as_of_us: None, inline };
+            let cx = ReadContext { node: &node, view: &view, call: &call, caller, as_of_us: None, inline };
             // A list's handler awaits only its rows, which are ready immediately here.
             request.read(&cx).now_or_never().unwrap_or_else(|| Err(not_batchable()))
         };

@@ -6,7 +6,7 @@ use std::sync::{
 };
 
 use hansard_domain::{Refusal, RoomId, meta::MetaView};
-use hansard_proto::{cluster::v1 as wire, methods::Method, reason, rpc::Status, status};
+use hansard_proto::{cluster::v1 as wire, reason, rpc::Status, status};
 use hansard_storage::{ShardRows, StoreError};
 use tonic::Code;
 
@@ -21,8 +21,7 @@ pub(crate) struct ReadContext<'a> {
     pub(crate) view: &'a MetaView,
     pub(crate) call: &'a wire::NodeCall,
     pub(crate) caller: Principal,
-    /// Whether the caller is a bot whose owner is deactivated.
-    pub(crate) is_ownerless: bool,
+
     /// Set if the shard's leader is unreachable and the caller accepts this replica's stale rows. The value is the time
     /// up to which the rows are complete, in microseconds UTC.
     pub(crate) as_of_us: Option<i64>,
@@ -37,14 +36,6 @@ impl ReadContext<'_> {
             Some(inline) => Ok(inline.shard.clone()),
             None => replicas::addressed_shard(self.node, self.view, self.call),
         }
-    }
-
-    /// Refuses a bot without an owner if the method returns message text.
-    pub(super) fn check_owner(&self, method: &str) -> Result<(), Status> {
-        if self.is_ownerless && Method::find(method).is_some_and(|method| method.flags.texts) {
-            return Err(status::from_refusal(Refusal::OwnerGone));
-        }
-        Ok(())
     }
 
     /// Reads the shard's rows. The read is linearizable, unless the caller accepts this replica's stale rows.

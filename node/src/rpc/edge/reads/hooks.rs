@@ -22,14 +22,15 @@ impl Read for v1::ListHooksRequest {
                 let name = shard.title_for(person, String::new(), Some(&[hook.id]))?;
                 let state = is_owner.then(|| access.state(rows, hook)).transpose()?;
                 let mut listed = convert::hook(hook, name, state);
-                // A URL often contains a secret, and is free text that the audit log does not record.
-                if hook.creator != person {
+                listed.orphaned = is_owner && access.is_orphaned(rows, hook)?;
+                // A URL often contains a secret, but an owner must see it to adopt the webhook.
+                if hook.creator != person && !listed.orphaned {
                     listed.url.clear();
                 }
                 // Members see where a working webhook sends messages, but no other text from across a barrier.
                 if !hooks::has_access(rows, hook)? && rules.may_meet([person, hook.creator], now_us)? == Meeting::Never
                 {
-                    (listed.command, listed.host) = (String::new(), String::new());
+                    (listed.command, listed.host, listed.url) = Default::default();
                 }
                 shown.push(listed);
             }

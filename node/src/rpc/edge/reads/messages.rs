@@ -35,7 +35,7 @@ impl Read for v1::ListUnreadRequest {
     async fn read(self, cx: &ReadContext<'_>) -> Result<v1::ListUnreadResponse, Status> {
         let (rooms, size) = (fields::rooms(&self.rooms)?, fields::page_size(self.page_size)? as usize);
         let (person, after) = (cx.caller.person, fields::page_token(&self.page_token)?);
-        if cx.is_ownerless {
+        if cx.caller.is_restricted {
             return Ok(v1::ListUnreadResponse::default());
         }
         let query = move |rows: &ShardRows| {
@@ -59,6 +59,9 @@ impl Read for v1::ListThreadRequest {
         fields::single_direction(after, before)?;
         let request = HistoryRequest { after, before, limit, limit_bytes: MAX_PAGE_BYTES, from_now: false };
         let page = cx.room(room, move |rows| read::thread(rows, person, room, root, &request)).await?;
+        if cx.caller.is_restricted {
+            return Ok(v1::ListThreadResponse::default());
+        }
         let count = |read::Reaction { reaction, count, own }| v1::ReactionCount { reaction, people: count, own };
         let reactions = |of: read::Reactions| v1::MessageReactions {
             seq: of.seq,

@@ -14,6 +14,7 @@ mod hooks;
 mod imports;
 mod messages;
 mod name_history;
+mod offboarding;
 mod offices;
 mod operators;
 mod partitions;
@@ -75,7 +76,6 @@ macro_rules! dispatch {
     ($($request:ident: $scope:ident, $weight:ident, $place:ident $(($($list:tt)*))? $(, $flag:ident)*;)*) => {
         /// Dispatches a public read to its handler, and returns the encoded response.
         pub(super) async fn handle(cx: &ReadContext<'_>, read: &wire::Read) -> Result<Bytes, Status> {
-            cx.check_owner(&read.method)?;
             match read.method.as_str() {
                 $(v1::$request::PATH => placed!($place, $request, cx, read),)*
                 later => Err(unknown(later)),

@@ -18,13 +18,13 @@ pub(super) fn room(
     rows: &ShardRows,
     reader: PersonId,
     view: RoomView,
-    is_ownerless: bool,
+    is_restricted: bool,
 ) -> Result<v1::Room, StoreError> {
     let [name, topic] = shard.labels_for(rows, reader, (view.room, view.head), [view.name, view.topic])?;
     Ok(v1::Room {
         id: view.room.to_string(),
         name: shard.title_for(reader, name, view.group.as_deref())?,
-        topic: if is_ownerless { String::new() } else { topic },
+        topic: if is_restricted { String::new() } else { topic },
         visibility: view.visibility.number().into(),
         head_seq: view.head,
         created: Some(timestamp(view.created_us)),
@@ -60,12 +60,15 @@ fn with_home(cx: &ReadContext<'_>, room: v1::Room) -> v1::Room {
 
 impl Read for v1::GetRoomRequest {
     async fn read(self, cx: &ReadContext<'_>) -> Result<v1::GetRoomResponse, Status> {
-        let (id, shard, person, is_ownerless) =
-            (fields::room(&self.room)?, cx.shard()?, cx.caller.person, cx.is_ownerless);
+        let (id, shard, person, is_restricted) =
+            (fields::room(&self.room)?, cx.shard()?, cx.caller.person, cx.caller.is_restricted);
         let query = move |rows: &ShardRows| match read::room_view(rows, person, id)? {
             // The policy also hides the room's current state from former members.
             _ if !shard.is_visible_to(rows, person, id, true)? => Ok(Err(Refusal::RoomUnknown)),
-            Ok(view) => room(&shard, rows, person, view, is_ownerless).map(Ok),
+            Ok(_) if is_restricted && !read::membership(rows, id, person)?.is_some_and(|bot| bot.is_current()) => {
+                Ok(Err(Refusal::RoomUnknown))
+            }
+            Ok(view) => room(&shard, rows, person, view, is_restricted).map(Ok),
             Err(refusal) => Ok(Err(refusal)),
         };
         Ok(v1::GetRoomResponse { room: Some(with_home(cx, cx.room(id, query).await?)) })
@@ -82,7 +85,10 @@ impl Read for v1::ListRoomsRequest {
             Ok(_) => RoomFilter::Joined,
             Err(_) => Err(fields::field(reason::INVALID_ARGUMENT, "filter", "`filter` has an unknown value"))?,
         };
-        let (person, is_ownerless, mut scanned) = (cx.caller.person, cx.is_ownerless, size);
+        if cx.caller.is_restricted && filter != RoomFilter::Joined {
+            return Ok(v1::ListRoomsResponse::default());
+        }
+        let (person, is_restricted, mut scanned) = (cx.caller.person, cx.caller.is_restricted, size);
         loop {
             let shard = cx.shard()?;
             let query = move |rows: &ShardRows| {
@@ -91,7 +97,7 @@ impl Read for v1::ListRoomsRequest {
                 let mut rooms = Vec::new();
                 for view in listing.items {
                     if filter == RoomFilter::Joined || shard.is_visible_to(rows, person, view.room, true)? {
-                        rooms.push(room(&shard, rows, person, view, is_ownerless)?);
+                        rooms.push(room(&shard, rows, person, view, is_restricted)?);
                     }
                 }
                 Ok((rooms, last))

@@ -67,7 +67,7 @@ impl Read for v1::SyncRoomsRequest {
             confined: place.map(|place| place.confined.clone()).unwrap_or_default(),
             as_of_us: cx.as_of_us,
             person: cx.caller.person,
-            is_ownerless: cx.is_ownerless,
+            is_restricted: cx.caller.is_restricted,
             shard,
             known,
         };
@@ -108,7 +108,7 @@ struct Comparison {
     confined: Vec<String>,
     as_of_us: Option<i64>,
     person: PersonId,
-    is_ownerless: bool,
+    is_restricted: bool,
     /// The rooms in this shard that the client already has, with the client's state of each. Rooms of earlier pages are
     /// left out.
     known: BTreeMap<RoomId, RoomState>,
@@ -118,7 +118,7 @@ impl Comparison {
     fn page(&self, rows: &ShardRows, after: Option<RoomId>, size: usize) -> Result<v1::SyncRoomsResponse, StoreError> {
         let listed = read::room_ids(rows, Some(self.person), after, MAX_PAGE.min(size + self.known.len()))?;
         let mut next = listed.items.last().copied().filter(|_| listed.more);
-        let mut lists = if self.is_ownerless { BTreeMap::new() } else { list_versions(rows, self.person)? };
+        let mut lists = if self.is_restricted { BTreeMap::new() } else { list_versions(rows, self.person)? };
         let others = self.known.keys().chain(lists.keys());
         let others = others.filter(|id| Some(**id) > after && next.is_none_or(|last| **id <= last));
         let ids: BTreeSet<RoomId> = others.chain(&listed.items).copied().collect();
@@ -131,7 +131,7 @@ impl Comparison {
             let versions = lists.remove(&id).unwrap_or_default();
             changed.extend(self.compare(rows, id, versions)?.map(|synced| (id, synced)));
         }
-        let counted: Vec<RoomId> = if self.is_ownerless { Vec::new() } else { changed.keys().copied().collect() };
+        let counted: Vec<RoomId> = if self.is_restricted { Vec::new() } else { changed.keys().copied().collect() };
         for unread in read::unread(rows, self.person, &counted)? {
             let Some(synced) = changed.get_mut(&unread.room) else { continue };
             // The client follows the room from the head seq of the unread counts, so the returned room must be at least
@@ -176,7 +176,7 @@ impl Comparison {
         let Some(view) = view.filter(|view| (view.role.is_some() || view.peer.is_some()) && !view.hidden) else {
             return Ok(None);
         };
-        let room = rooms::room(&self.shard, rows, self.person, view, self.is_ownerless)?;
+        let room = rooms::room(&self.shard, rows, self.person, view, self.is_restricted)?;
         let (home, confined) = (self.home.clone(), self.confined.clone());
         Ok(Some(v1::Room { home, confined, as_of: self.as_of_us.map(timestamp), ..room }))
     }

@@ -4,8 +4,8 @@
 // @generated from file hansard/v1/operator.proto (package hansard.v1, syntax proto3)
 /* eslint-disable */
 
-import type { GenFile, GenMessage, GenService } from "@bufbuild/protobuf/codegenv2";
-import { fileDesc, messageDesc, serviceDesc } from "@bufbuild/protobuf/codegenv2";
+import type { GenEnum, GenFile, GenMessage, GenService } from "@bufbuild/protobuf/codegenv2";
+import { enumDesc, fileDesc, messageDesc, serviceDesc } from "@bufbuild/protobuf/codegenv2";
 import type { Timestamp } from "@bufbuild/protobuf/wkt";
 import { file_google_protobuf_timestamp } from "@bufbuild/protobuf/wkt";
 import type { CreateInvitationRequest, Credential } from "./account_pb.js";
@@ -18,7 +18,7 @@ import type { Message } from "@bufbuild/protobuf";
  * Describes the file hansard/v1/operator.proto.
  */
 export const file_hansard_v1_operator: GenFile = /*@__PURE__*/
-  fileDesc("ChloYW5zYXJkL3YxL29wZXJhdG9yLnByb3RvEgpoYW5zYXJkLnYxIkYKEEN1dFBlcnNvblJlcXVlc3QSEgoKcmVxdWVzdF9pZBgBIAEoCRIOCgZwZXJzb24YAiABKAkSDgoGcmVhc29uGAMgASgJIjcKEUN1dFBlcnNvblJlc3BvbnNlEiIKBnBlcnNvbhgBIAEoCzISLmhhbnNhcmQudjEuUGVyc29uIjoKFFJlYWRtaXRQZXJzb25SZXF1ZXN0EhIKCnJlcXVlc3RfaWQYASABKAkSDgoGcGVyc29uGAIgASgJIjsKFVJlYWRtaXRQZXJzb25SZXNwb25zZRIiCgZwZXJzb24YASABKAsyEi5oYW5zYXJkLnYxLlBlcnNvbiJGCgpTZW50SW5Sb29tEgwKBHJvb20YASABKAkSDgoGcGVvcGxlGAIgASgEEgwKBHBlZXIYAyABKAkSDAoEc2VxcxgEIAMoBCJwCg9MaXN0U2VudFJlcXVlc3QSDgoGcGVyc29uGAEgASgJEikKBXNpbmNlGAIgASgLMhouZ29vZ2xlLnByb3RvYnVmLlRpbWVzdGFtcBISCgpwYWdlX3Rva2VuGAMgASgJEg4KBnJlYXNvbhgEIAEoCSJSChBMaXN0U2VudFJlc3BvbnNlEiUKBXJvb21zGAEgAygLMhYuaGFuc2FyZC52MS5TZW50SW5Sb29tEhcKD25leHRfcGFnZV90b2tlbhgCIAEoCSJyChFSZWRhY3RTZW50UmVxdWVzdBIOCgZwZXJzb24YASABKAkSKQoFc2luY2UYAiABKAsyGi5nb29nbGUucHJvdG9idWYuVGltZXN0YW1wEg4KBnJlYXNvbhgDIAEoCRISCgpwYWdlX3Rva2VuGAQgASgJIlQKElJlZGFjdFNlbnRSZXNwb25zZRIlCgVyb29tcxgBIAMoCzIWLmhhbnNhcmQudjEuU2VudEluUm9vbRIXCg9uZXh0X3BhZ2VfdG9rZW4YAiABKAkipAEKDlN0b3BwZWRTZW5kaW5nEg4KBnBlcnNvbhgBIAEoCRIMCgRob3N0GAIgASgJEg0KBXRhbGtzGAMgASgEEikKBXNpbmNlGAQgASgLMhouZ29vZ2xlLnByb3RvYnVmLlRpbWVzdGFtcBIpCgV1bnRpbBgFIAEoCzIaLmdvb2dsZS5wcm90b2J1Zi5UaW1lc3RhbXASDwoHbGVhdmVycxgGIAEoCCIoChJMaXN0U3RvcHBlZFJlcXVlc3QSEgoKcGFnZV90b2tlbhgBIAEoCSJbChNMaXN0U3RvcHBlZFJlc3BvbnNlEisKB3N0b3BwZWQYASADKAsyGi5oYW5zYXJkLnYxLlN0b3BwZWRTZW5kaW5nEhcKD25leHRfcGFnZV90b2tlbhgCIAEoCSI7ChVSZWxlYXNlU2VuZGluZ1JlcXVlc3QSEgoKcmVxdWVzdF9pZBgBIAEoCRIOCgZwZXJzb24YAiABKAkiGAoWUmVsZWFzZVNlbmRpbmdSZXNwb25zZSJECg9TZXRSZWFjaFJlcXVlc3QSEgoKcmVxdWVzdF9pZBgBIAEoCRIOCgZwZXJzb24YAiABKAkSDQoFdGFsa3MYAyABKA0iEgoQU2V0UmVhY2hSZXNwb25zZSJOChJMaXN0QnVzaWVzdFJlcXVlc3QSKQoFc2luY2UYASABKAsyGi5nb29nbGUucHJvdG9idWYuVGltZXN0YW1wEg0KBWxpbWl0GAIgASgNIk0KCkJ1c3lQZXJzb24SDgoGcGVyc29uGAEgASgJEhAKCG1lc3NhZ2VzGAIgASgEEg4KBm90aGVycxgDIAEoBBINCgVieXRlcxgEIAEoBCJ7ChNMaXN0QnVzaWVzdFJlc3BvbnNlEiYKBnBlb3BsZRgBIAMoCzIWLmhhbnNhcmQudjEuQnVzeVBlcnNvbhIpCgVzaW5jZRgCIAEoCzIaLmdvb2dsZS5wcm90b2J1Zi5UaW1lc3RhbXASEQoJZXN0aW1hdGVkGAMgASgIImQKFFNldEFjY291bnRFbmRSZXF1ZXN0EhIKCnJlcXVlc3RfaWQYASABKAkSDgoGcGVyc29uGAIgASgJEigKBGVuZHMYAyABKAsyGi5nb29nbGUucHJvdG9idWYuVGltZXN0YW1wIjsKFVNldEFjY291bnRFbmRSZXNwb25zZRIiCgZwZXJzb24YASABKAsyEi5oYW5zYXJkLnYxLlBlcnNvbiJ/ChJJbnZpdGVHdWVzdFJlcXVlc3QSNwoKaW52aXRhdGlvbhgBIAEoCzIjLmhhbnNhcmQudjEuQ3JlYXRlSW52aXRhdGlvblJlcXVlc3QSMAoMYWNjb3VudF9lbmRzGAIgASgLMhouZ29vZ2xlLnByb3RvYnVmLlRpbWVzdGFtcCJBChNJbnZpdGVHdWVzdFJlc3BvbnNlEioKCmNyZWRlbnRpYWwYASABKAsyFi5oYW5zYXJkLnYxLkNyZWRlbnRpYWwyqwYKD09wZXJhdG9yU2VydmljZRJICglDdXRQZXJzb24SHC5oYW5zYXJkLnYxLkN1dFBlcnNvblJlcXVlc3QaHS5oYW5zYXJkLnYxLkN1dFBlcnNvblJlc3BvbnNlElQKDVJlYWRtaXRQZXJzb24SIC5oYW5zYXJkLnYxLlJlYWRtaXRQZXJzb25SZXF1ZXN0GiEuaGFuc2FyZC52MS5SZWFkbWl0UGVyc29uUmVzcG9uc2USRQoITGlzdFNlbnQSGy5oYW5zYXJkLnYxLkxpc3RTZW50UmVxdWVzdBocLmhhbnNhcmQudjEuTGlzdFNlbnRSZXNwb25zZRJLCgpSZWRhY3RTZW50Eh0uaGFuc2FyZC52MS5SZWRhY3RTZW50UmVxdWVzdBoeLmhhbnNhcmQudjEuUmVkYWN0U2VudFJlc3BvbnNlEk4KC0xpc3RTdG9wcGVkEh4uaGFuc2FyZC52MS5MaXN0U3RvcHBlZFJlcXVlc3QaHy5oYW5zYXJkLnYxLkxpc3RTdG9wcGVkUmVzcG9uc2USVwoOUmVsZWFzZVNlbmRpbmcSIS5oYW5zYXJkLnYxLlJlbGVhc2VTZW5kaW5nUmVxdWVzdBoiLmhhbnNhcmQudjEuUmVsZWFzZVNlbmRpbmdSZXNwb25zZRJFCghTZXRSZWFjaBIbLmhhbnNhcmQudjEuU2V0UmVhY2hSZXF1ZXN0GhwuaGFuc2FyZC52MS5TZXRSZWFjaFJlc3BvbnNlEk4KC0xpc3RCdXNpZXN0Eh4uaGFuc2FyZC52MS5MaXN0QnVzaWVzdFJlcXVlc3QaHy5oYW5zYXJkLnYxLkxpc3RCdXNpZXN0UmVzcG9uc2USVAoNU2V0QWNjb3VudEVuZBIgLmhhbnNhcmQudjEuU2V0QWNjb3VudEVuZFJlcXVlc3QaIS5oYW5zYXJkLnYxLlNldEFjY291bnRFbmRSZXNwb25zZRJOCgtJbnZpdGVHdWVzdBIeLmhhbnNhcmQudjEuSW52aXRlR3Vlc3RSZXF1ZXN0Gh8uaGFuc2FyZC52MS5JbnZpdGVHdWVzdFJlc3BvbnNlYgZwcm90bzM", [file_google_protobuf_timestamp, file_hansard_v1_account, file_hansard_v1_person]);
+  fileDesc("ChloYW5zYXJkL3YxL29wZXJhdG9yLnByb3RvEgpoYW5zYXJkLnYxIkYKEEN1dFBlcnNvblJlcXVlc3QSEgoKcmVxdWVzdF9pZBgBIAEoCRIOCgZwZXJzb24YAiABKAkSDgoGcmVhc29uGAMgASgJIjcKEUN1dFBlcnNvblJlc3BvbnNlEiIKBnBlcnNvbhgBIAEoCzISLmhhbnNhcmQudjEuUGVyc29uIjoKFFJlYWRtaXRQZXJzb25SZXF1ZXN0EhIKCnJlcXVlc3RfaWQYASABKAkSDgoGcGVyc29uGAIgASgJIjsKFVJlYWRtaXRQZXJzb25SZXNwb25zZRIiCgZwZXJzb24YASABKAsyEi5oYW5zYXJkLnYxLlBlcnNvbiJGCgpTZW50SW5Sb29tEgwKBHJvb20YASABKAkSDgoGcGVvcGxlGAIgASgEEgwKBHBlZXIYAyABKAkSDAoEc2VxcxgEIAMoBCJwCg9MaXN0U2VudFJlcXVlc3QSDgoGcGVyc29uGAEgASgJEikKBXNpbmNlGAIgASgLMhouZ29vZ2xlLnByb3RvYnVmLlRpbWVzdGFtcBISCgpwYWdlX3Rva2VuGAMgASgJEg4KBnJlYXNvbhgEIAEoCSJSChBMaXN0U2VudFJlc3BvbnNlEiUKBXJvb21zGAEgAygLMhYuaGFuc2FyZC52MS5TZW50SW5Sb29tEhcKD25leHRfcGFnZV90b2tlbhgCIAEoCSJyChFSZWRhY3RTZW50UmVxdWVzdBIOCgZwZXJzb24YASABKAkSKQoFc2luY2UYAiABKAsyGi5nb29nbGUucHJvdG9idWYuVGltZXN0YW1wEg4KBnJlYXNvbhgDIAEoCRISCgpwYWdlX3Rva2VuGAQgASgJIlQKElJlZGFjdFNlbnRSZXNwb25zZRIlCgVyb29tcxgBIAMoCzIWLmhhbnNhcmQudjEuU2VudEluUm9vbRIXCg9uZXh0X3BhZ2VfdG9rZW4YAiABKAkipAEKDlN0b3BwZWRTZW5kaW5nEg4KBnBlcnNvbhgBIAEoCRIMCgRob3N0GAIgASgJEg0KBXRhbGtzGAMgASgEEikKBXNpbmNlGAQgASgLMhouZ29vZ2xlLnByb3RvYnVmLlRpbWVzdGFtcBIpCgV1bnRpbBgFIAEoCzIaLmdvb2dsZS5wcm90b2J1Zi5UaW1lc3RhbXASDwoHbGVhdmVycxgGIAEoCCIoChJMaXN0U3RvcHBlZFJlcXVlc3QSEgoKcGFnZV90b2tlbhgBIAEoCSJbChNMaXN0U3RvcHBlZFJlc3BvbnNlEisKB3N0b3BwZWQYASADKAsyGi5oYW5zYXJkLnYxLlN0b3BwZWRTZW5kaW5nEhcKD25leHRfcGFnZV90b2tlbhgCIAEoCSI7ChVSZWxlYXNlU2VuZGluZ1JlcXVlc3QSEgoKcmVxdWVzdF9pZBgBIAEoCRIOCgZwZXJzb24YAiABKAkiGAoWUmVsZWFzZVNlbmRpbmdSZXNwb25zZSJECg9TZXRSZWFjaFJlcXVlc3QSEgoKcmVxdWVzdF9pZBgBIAEoCRIOCgZwZXJzb24YAiABKAkSDQoFdGFsa3MYAyABKA0iEgoQU2V0UmVhY2hSZXNwb25zZSJOChJMaXN0QnVzaWVzdFJlcXVlc3QSKQoFc2luY2UYASABKAsyGi5nb29nbGUucHJvdG9idWYuVGltZXN0YW1wEg0KBWxpbWl0GAIgASgNIk0KCkJ1c3lQZXJzb24SDgoGcGVyc29uGAEgASgJEhAKCG1lc3NhZ2VzGAIgASgEEg4KBm90aGVycxgDIAEoBBINCgVieXRlcxgEIAEoBCJ7ChNMaXN0QnVzaWVzdFJlc3BvbnNlEiYKBnBlb3BsZRgBIAMoCzIWLmhhbnNhcmQudjEuQnVzeVBlcnNvbhIpCgVzaW5jZRgCIAEoCzIaLmdvb2dsZS5wcm90b2J1Zi5UaW1lc3RhbXASEQoJZXN0aW1hdGVkGAMgASgIImQKFFNldEFjY291bnRFbmRSZXF1ZXN0EhIKCnJlcXVlc3RfaWQYASABKAkSDgoGcGVyc29uGAIgASgJEigKBGVuZHMYAyABKAsyGi5nb29nbGUucHJvdG9idWYuVGltZXN0YW1wIjsKFVNldEFjY291bnRFbmRSZXNwb25zZRIiCgZwZXJzb24YASABKAsyEi5oYW5zYXJkLnYxLlBlcnNvbiJ/ChJJbnZpdGVHdWVzdFJlcXVlc3QSNwoKaW52aXRhdGlvbhgBIAEoCzIjLmhhbnNhcmQudjEuQ3JlYXRlSW52aXRhdGlvblJlcXVlc3QSMAoMYWNjb3VudF9lbmRzGAIgASgLMhouZ29vZ2xlLnByb3RvYnVmLlRpbWVzdGFtcCJBChNJbnZpdGVHdWVzdFJlc3BvbnNlEioKCmNyZWRlbnRpYWwYASABKAsyFi5oYW5zYXJkLnYxLkNyZWRlbnRpYWwiTAoVT2ZmYm9hcmRQZXJzb25SZXF1ZXN0EhIKCnJlcXVlc3RfaWQYASABKAkSDgoGcGVyc29uGAIgASgJEg8KB2RyeV9ydW4YAyABKAgiaAoWT2ZmYm9hcmRQZXJzb25SZXNwb25zZRIqCgVpdGVtcxgBIAMoCzIbLmhhbnNhcmQudjEuT2ZmYm9hcmRpbmdJdGVtEhIKCmluY29tcGxldGUYAiABKAgSDgoGcmVjb3JkGAMgASgJInMKD09mZmJvYXJkaW5nSXRlbRIpCgRraW5kGAEgASgOMhsuaGFuc2FyZC52MS5PZmZib2FyZGluZ0tpbmQSCgoCaWQYAiABKAkSDAoEbmFtZRgDIAEoCRIMCgRyb29tGAQgASgJEg0KBWNvdW50GAUgASgNKvcDCg9PZmZib2FyZGluZ0tpbmQSIAocT0ZGQk9BUkRJTkdfS0lORF9VTlNQRUNJRklFRBAAEhwKGE9GRkJPQVJESU5HX0tJTkRfU0VTU0lPThABEhoKFk9GRkJPQVJESU5HX0tJTkRfVE9LRU4QAhIkCiBPRkZCT0FSRElOR19LSU5EX1NJR05fSU5fTUVUSE9EUxADEh8KG09GRkJPQVJESU5HX0tJTkRfSU5WSVRBVElPThAEEicKI09GRkJPQVJESU5HX0tJTkRfUFVTSF9TVUJTQ1JJUFRJT05TEAUSJwojT0ZGQk9BUkRJTkdfS0lORF9TQ0hFRFVMRURfTUVTU0FHRVMQBhIYChRPRkZCT0FSRElOR19LSU5EX0JPVBAHEh4KGk9GRkJPQVJESU5HX0tJTkRfR1VFU1RfQk9UEAgSJAogT0ZGQk9BUkRJTkdfS0lORF9ESVJFQ1RPUllfVE9LRU4QCRIlCiFPRkZCT0FSRElOR19LSU5EX0lOQ09NSU5HX1dFQkhPT0sQChIlCiFPRkZCT0FSRElOR19LSU5EX09VVEdPSU5HX1dFQkhPT0sQCxIfChtPRkZCT0FSRElOR19LSU5EX09XTkVEX1JPT00QDBIgChxPRkZCT0FSRElOR19LSU5EX01FTUJFUlNISVBTEA0yhAcKD09wZXJhdG9yU2VydmljZRJICglDdXRQZXJzb24SHC5oYW5zYXJkLnYxLkN1dFBlcnNvblJlcXVlc3QaHS5oYW5zYXJkLnYxLkN1dFBlcnNvblJlc3BvbnNlElQKDVJlYWRtaXRQZXJzb24SIC5oYW5zYXJkLnYxLlJlYWRtaXRQZXJzb25SZXF1ZXN0GiEuaGFuc2FyZC52MS5SZWFkbWl0UGVyc29uUmVzcG9uc2USRQoITGlzdFNlbnQSGy5oYW5zYXJkLnYxLkxpc3RTZW50UmVxdWVzdBocLmhhbnNhcmQudjEuTGlzdFNlbnRSZXNwb25zZRJLCgpSZWRhY3RTZW50Eh0uaGFuc2FyZC52MS5SZWRhY3RTZW50UmVxdWVzdBoeLmhhbnNhcmQudjEuUmVkYWN0U2VudFJlc3BvbnNlEk4KC0xpc3RTdG9wcGVkEh4uaGFuc2FyZC52MS5MaXN0U3RvcHBlZFJlcXVlc3QaHy5oYW5zYXJkLnYxLkxpc3RTdG9wcGVkUmVzcG9uc2USVwoOUmVsZWFzZVNlbmRpbmcSIS5oYW5zYXJkLnYxLlJlbGVhc2VTZW5kaW5nUmVxdWVzdBoiLmhhbnNhcmQudjEuUmVsZWFzZVNlbmRpbmdSZXNwb25zZRJFCghTZXRSZWFjaBIbLmhhbnNhcmQudjEuU2V0UmVhY2hSZXF1ZXN0GhwuaGFuc2FyZC52MS5TZXRSZWFjaFJlc3BvbnNlEk4KC0xpc3RCdXNpZXN0Eh4uaGFuc2FyZC52MS5MaXN0QnVzaWVzdFJlcXVlc3QaHy5oYW5zYXJkLnYxLkxpc3RCdXNpZXN0UmVzcG9uc2USVAoNU2V0QWNjb3VudEVuZBIgLmhhbnNhcmQudjEuU2V0QWNjb3VudEVuZFJlcXVlc3QaIS5oYW5zYXJkLnYxLlNldEFjY291bnRFbmRSZXNwb25zZRJOCgtJbnZpdGVHdWVzdBIeLmhhbnNhcmQudjEuSW52aXRlR3Vlc3RSZXF1ZXN0Gh8uaGFuc2FyZC52MS5JbnZpdGVHdWVzdFJlc3BvbnNlElcKDk9mZmJvYXJkUGVyc29uEiEuaGFuc2FyZC52MS5PZmZib2FyZFBlcnNvblJlcXVlc3QaIi5oYW5zYXJkLnYxLk9mZmJvYXJkUGVyc29uUmVzcG9uc2ViBnByb3RvMw", [file_google_protobuf_timestamp, file_hansard_v1_account, file_hansard_v1_person]);
 
 /**
  * See CutPerson.
@@ -718,6 +718,236 @@ export const InviteGuestResponseSchema: GenMessage<InviteGuestResponse> = /*@__P
   messageDesc(file_hansard_v1_operator, 22);
 
 /**
+ * See OffboardPerson.
+ *
+ * @generated from message hansard.v1.OffboardPersonRequest
+ */
+export type OffboardPersonRequest = Message<"hansard.v1.OffboardPersonRequest"> & {
+  /**
+   * The request id. A dry run needs none.
+   *
+   * @generated from field: string request_id = 1;
+   */
+  requestId: string;
+
+  /**
+   * The user's id.
+   *
+   * @generated from field: string person = 2;
+   */
+  person: string;
+
+  /**
+   * Only lists the items, and changes nothing.
+   *
+   * @generated from field: bool dry_run = 3;
+   */
+  dryRun: boolean;
+};
+
+/**
+ * Describes the message hansard.v1.OffboardPersonRequest.
+ * Use `create(OffboardPersonRequestSchema)` to create a new message.
+ */
+export const OffboardPersonRequestSchema: GenMessage<OffboardPersonRequest> = /*@__PURE__*/
+  messageDesc(file_hansard_v1_operator, 23);
+
+/**
+ * See OffboardPerson.
+ *
+ * @generated from message hansard.v1.OffboardPersonResponse
+ */
+export type OffboardPersonResponse = Message<"hansard.v1.OffboardPersonResponse"> & {
+  /**
+   * What the user leaves behind: at most 1,000 items.
+   *
+   * @generated from field: repeated hansard.v1.OffboardingItem items = 1;
+   */
+  items: OffboardingItem[];
+
+  /**
+   * True if there are more items, or if a shard did not respond. The deactivation also applies to unlisted items.
+   *
+   * @generated from field: bool incomplete = 2;
+   */
+  incomplete: boolean;
+
+  /**
+   * The text of the audit event. Empty after a dry run.
+   *
+   * @generated from field: string record = 3;
+   */
+  record: string;
+};
+
+/**
+ * Describes the message hansard.v1.OffboardPersonResponse.
+ * Use `create(OffboardPersonResponseSchema)` to create a new message.
+ */
+export const OffboardPersonResponseSchema: GenMessage<OffboardPersonResponse> = /*@__PURE__*/
+  messageDesc(file_hansard_v1_operator, 24);
+
+/**
+ * Something that a user leaves behind.
+ *
+ * @generated from message hansard.v1.OffboardingItem
+ */
+export type OffboardingItem = Message<"hansard.v1.OffboardingItem"> & {
+  /**
+   * What it is, which determines what happens to it.
+   *
+   * @generated from field: hansard.v1.OffboardingKind kind = 1;
+   */
+  kind: OffboardingKind;
+
+  /**
+   * The id of the credential, bot or room. Empty if the item is a count.
+   *
+   * @generated from field: string id = 2;
+   */
+  id: string;
+
+  /**
+   * The credential's label, or the bot's name. Operators do not see the names of rooms.
+   *
+   * @generated from field: string name = 3;
+   */
+  name: string;
+
+  /**
+   * For a webhook: the id of its room.
+   *
+   * @generated from field: string room = 4;
+   */
+  room: string;
+
+  /**
+   * How many things the item stands for.
+   *
+   * @generated from field: uint32 count = 5;
+   */
+  count: number;
+};
+
+/**
+ * Describes the message hansard.v1.OffboardingItem.
+ * Use `create(OffboardingItemSchema)` to create a new message.
+ */
+export const OffboardingItemSchema: GenMessage<OffboardingItem> = /*@__PURE__*/
+  messageDesc(file_hansard_v1_operator, 25);
+
+/**
+ * The kinds of things that a user leaves behind.
+ *
+ * @generated from enum hansard.v1.OffboardingKind
+ */
+export enum OffboardingKind {
+  /**
+   * Not used.
+   *
+   * @generated from enum value: OFFBOARDING_KIND_UNSPECIFIED = 0;
+   */
+  UNSPECIFIED = 0,
+
+  /**
+   * A browser session. It is revoked.
+   *
+   * @generated from enum value: OFFBOARDING_KIND_SESSION = 1;
+   */
+  SESSION = 1,
+
+  /**
+   * A token. It is revoked.
+   *
+   * @generated from enum value: OFFBOARDING_KIND_TOKEN = 2;
+   */
+  TOKEN = 2,
+
+  /**
+   * Passwords, passkeys and second factors. They are refused while the account is deactivated.
+   *
+   * @generated from enum value: OFFBOARDING_KIND_SIGN_IN_METHODS = 3;
+   */
+  SIGN_IN_METHODS = 3,
+
+  /**
+   * An invitation that the user has issued. It is revoked.
+   *
+   * @generated from enum value: OFFBOARDING_KIND_INVITATION = 4;
+   */
+  INVITATION = 4,
+
+  /**
+   * Push subscriptions. They are deleted.
+   *
+   * @generated from enum value: OFFBOARDING_KIND_PUSH_SUBSCRIPTIONS = 5;
+   */
+  PUSH_SUBSCRIPTIONS = 5,
+
+  /**
+   * Scheduled messages. They are not sent.
+   *
+   * @generated from enum value: OFFBOARDING_KIND_SCHEDULED_MESSAGES = 6;
+   */
+  SCHEDULED_MESSAGES = 6,
+
+  /**
+   * A bot. It can only post in its present rooms, until it has a new owner and new tokens.
+   *
+   * @generated from enum value: OFFBOARDING_KIND_BOT = 7;
+   */
+  BOT = 7,
+
+  /**
+   * A guest's bot or webhook. It stops working.
+   *
+   * @generated from enum value: OFFBOARDING_KIND_GUEST_BOT = 8;
+   */
+  GUEST_BOT = 8,
+
+  /**
+   * A bot's token with the scope `provision`. It keeps working, so that deprovisioning continues. Replace it.
+   *
+   * @generated from enum value: OFFBOARDING_KIND_DIRECTORY_TOKEN = 9;
+   */
+  DIRECTORY_TOKEN = 9,
+
+  /**
+   * An incoming webhook. It keeps posting until a room owner adopts or revokes it.
+   *
+   * @generated from enum value: OFFBOARDING_KIND_INCOMING_WEBHOOK = 10;
+   */
+  INCOMING_WEBHOOK = 10,
+
+  /**
+   * An outgoing webhook or slash command. It receives nothing until a room owner adopts it.
+   *
+   * @generated from enum value: OFFBOARDING_KIND_OUTGOING_WEBHOOK = 11;
+   */
+  OUTGOING_WEBHOOK = 11,
+
+  /**
+   * A room with other members, but no other owner. An operator can name one.
+   *
+   * @generated from enum value: OFFBOARDING_KIND_OWNED_ROOM = 12;
+   */
+  OWNED_ROOM = 12,
+
+  /**
+   * Room memberships. They stay, as do the user's messages, but give no access.
+   *
+   * @generated from enum value: OFFBOARDING_KIND_MEMBERSHIPS = 13;
+   */
+  MEMBERSHIPS = 13,
+}
+
+/**
+ * Describes the enum hansard.v1.OffboardingKind.
+ */
+export const OffboardingKindSchema: GenEnum<OffboardingKind> = /*@__PURE__*/
+  enumDesc(file_hansard_v1_operator, 0);
+
+/**
  * Responds to account abuse. None of these methods reveals message text to operators.
  *
  * @generated from service hansard.v1.OperatorService
@@ -828,6 +1058,17 @@ export const OperatorService: GenService<{
     methodKind: "unary";
     input: typeof InviteGuestRequestSchema;
     output: typeof InviteGuestResponseSchema;
+  },
+  /**
+   * For operators: deactivates a user, lists what they leave behind, and records that list as an audit event. It also
+   * works for a user who is already deactivated. Requires feature level 5.
+   *
+   * @generated from rpc hansard.v1.OperatorService.OffboardPerson
+   */
+  offboardPerson: {
+    methodKind: "unary";
+    input: typeof OffboardPersonRequestSchema;
+    output: typeof OffboardPersonResponseSchema;
   },
 }> = /*@__PURE__*/
   serviceDesc(file_hansard_v1_operator, 0);
