@@ -104,7 +104,9 @@ impl ConnectArgs {
             "a session at {}: the routers are not responding, or cannot reach the cluster",
             config.routers.join(", ")
         );
-        Ok(waiting_for(&awaited, Client::connect(config)).await?)
+        let client = waiting_for(&awaited, Client::connect(config)).await?;
+        client.on_provisional_call(note_provisional);
+        Ok(client)
     }
 }
 
@@ -124,4 +126,12 @@ fn read_token(file: &Path) -> Result<String> {
     let token = text::read(file);
     let token = token.with_context(|| format!("cannot read the token from {} (--token-file)", file.display()))?;
     Ok(token.trim().to_owned())
+}
+
+/// Says, once per run, that a change has no copy at a second site.
+pub(crate) fn note_provisional() {
+    static NOTE: std::sync::Once = std::sync::Once::new();
+    NOTE.call_once(|| {
+        eprintln!("note: this change is provisional: it has no off-site copy yet, and is lost if its site is destroyed")
+    });
 }

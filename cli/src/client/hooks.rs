@@ -44,6 +44,18 @@ enum HookCommand {
         #[command(flatten)]
         web: WebUrlArgs,
     },
+    /// Take over a webhook whose creator has left, and print its new URL or signing secret (room owners).
+    ///
+    /// The webhook is replaced by one of your own, with the same name and settings. The old secret stops working.
+    Adopt {
+        #[command(flatten)]
+        which: WhichHook,
+        /// For an outgoing webhook or slash command: the URL that will receive the room's messages.
+        #[arg(long, value_name = "URL")]
+        url: Option<String>,
+        #[command(flatten)]
+        web: WebUrlArgs,
+    },
     /// Retry the deliveries of a paused or failing webhook now (room owners).
     Resume {
         #[command(flatten)]
@@ -120,7 +132,8 @@ fn http_origin(urls: &str) -> Option<String> {
 }
 
 pub(crate) async fn run(args: &HookArgs) -> Result<()> {
-    let client = args.repeat.with(args.options.connect().await?);
+    let session = args.options.connect().await?;
+    let client = args.repeat.with(session.clone());
     let output = args.options.output;
     match &args.command {
         HookCommand::Create(new) => create(&client, output, new).await,
@@ -135,6 +148,10 @@ pub(crate) async fn run(args: &HookArgs) -> Result<()> {
                 _ => mark_new_secret(error),
             })?;
             show_secret(output, &hook, &secret, origin)
+        }
+        // An adoption is two requests, which cannot share an id.
+        HookCommand::Adopt { which, url, web } => {
+            adopt(&session, output, which.find(&client).await?, url.clone(), web).await
         }
         HookCommand::Resume { which, skip } => {
             let hook = which.find(&client).await?;
@@ -169,6 +186,41 @@ async fn create(client: &Client, output: Output, args: &CreateArgs) -> Result<()
     };
     let hook = client.create_hook(request, &secret).await.map_err(mark_new_secret)?;
     show_secret(output, &hook, &secret, origin)
+}
+
+async fn adopt(client: &Client, output: Output, old: Hook, url: Option<String>, web: &WebUrlArgs) -> Result<()> {
+    if !old.orphaned {
+        return Err(Failure::usage("only a room owner can adopt a webhook, and only after its creator has left").into());
+    }
+    if url.is_none() && old.kind() != HookKind::Incoming {
+        let text = format!(
+            "this webhook sends the room's messages to {:?}; check who controls that address, then pass it or another one with --url",
+            old.url
+        );
+        return Err(Failure::usage(text).into());
+    }
+    let (origin, secret) = (web.origin(old.kind())?, HookSecret::generate());
+    let Hook { id, room, kind, name, command, allow_mentions, .. } = old;
+    let request = CreateHookRequest {
+        room: room.clone(),
+        kind,
+        name,
+        url: url.unwrap_or_default(),
+        command,
+        allow_mentions,
+        ..CreateHookRequest::default()
+    };
+    // The old webhook goes last, so that a refusal changes nothing, unless it is itself the obstacle.
+    match client.create_hook(request.clone(), &secret).await {
+        Err(error) if matches!(error.reason(), Some("COMMAND_TAKEN" | "TOO_MANY_HOOKS")) => {
+            client.revoke_hook(&room, &id).await?;
+            show_secret(output, &client.create_hook(request, &secret).await?, &secret, origin)
+        }
+        created => {
+            show_secret(output, &created?, &secret, origin)?;
+            Ok(client.revoke_hook(&room, &id).await.map(drop)?)
+        }
+    }
 }
 
 /// Each run generates its own secret, so a retry with `--request-id` is refused if the first run took effect.
@@ -246,7 +298,7 @@ async fn list(client: &Client, output: Output, room: &str) -> Result<()> {
             kind,
             names.show(&hook.creator).to_owned(),
             if hook.url.is_empty() { hook.host.clone() } else { hook.url.clone() },
-            state_cell(hook.state()).to_owned(),
+            state_cell(hook.state()).to_owned() + if hook.orphaned { "; creator has left" } else { "" },
             if hook.delivered_seq == 0 { String::new() } else { hook.delivered_seq.to_string() },
             hook.last_failure.as_ref().map_or_else(String::new, failure_cell),
         ]

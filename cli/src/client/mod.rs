@@ -21,6 +21,7 @@ mod isolation;
 mod layout;
 mod links;
 mod messages;
+mod offboarding;
 mod offices;
 mod operator;
 mod people;

@@ -9,6 +9,7 @@ use hansard_client::{
 };
 use prost_types::Timestamp;
 
+use super::offboarding;
 use crate::connect::{ConnectArgs, RetryArgs};
 use crate::lookup::offices::warn_about_unreached_offices;
 use crate::lookup::people::{bot_id, person_id, person_id_to_restrict};
@@ -68,7 +69,15 @@ pub(crate) enum PeopleCommand {
         /// The user: an id, a user name or a token subject.
         person: String,
     },
-    /// Reactivate an account (operators).
+    /// Deactivate a user, list what they leave behind, and record that list for auditors (operators).
+    Offboard {
+        /// The user: an id, a user name or a token subject.
+        person: String,
+        /// Only show what would happen.
+        #[arg(long)]
+        dry_run: bool,
+    },
+    /// Reactivate an account. The user and their bots need new tokens (operators).
     Unlock {
         /// The user: an id, a user name or a token subject.
         person: String,
@@ -128,7 +137,7 @@ pub(crate) enum PeopleCommand {
     },
     /// List bots whose owner is deactivated. They can post, but cannot read until they have a new owner.
     Ownerless,
-    /// Assign an ownerless bot to a user other than yourself (operators).
+    /// Assign an ownerless bot to a user other than yourself, and revoke its tokens (operators).
     Owner {
         /// The bot's id or name.
         bot: String,
@@ -218,7 +227,13 @@ pub(crate) async fn run(
         }
         Some(PeopleCommand::Lock { person }) => {
             let locked = client.set_person_active(&person_id_to_restrict(&client, &person).await?, false).await;
-            locked.map_err(|error| anyhow::Error::new(error).context(super::advice::Deactivation))?
+            let locked = locked.map_err(|error| anyhow::Error::new(error).context(super::advice::Deactivation))?;
+            offboarding::note_remaining(&client, &locked.id).await;
+            locked
+        }
+        Some(PeopleCommand::Offboard { person, dry_run }) => {
+            return offboarding::run(&client, options.output, &person_id_to_restrict(&client, &person).await?, dry_run)
+                .await;
         }
         Some(PeopleCommand::Unlock { person }) => {
             client.set_person_active(&person_id(&client, &person).await?, true).await?
@@ -239,7 +254,11 @@ pub(crate) async fn run(
         Some(PeopleCommand::Ownerless) => return list_ownerless_bots(&client, options).await,
         Some(PeopleCommand::Owner { bot, owner }) => {
             let (bot, owner) = (bot_id(&client, &bot).await?, person_id(&client, &owner).await?);
-            client.set_bot_owner(&bot, &owner).await?
+            let bot = client.set_bot_owner(&bot, &owner).await?;
+            eprintln!(
+                "note: the bot needs new secrets: its owner runs `hansard token create --for`, or `hansard hook adopt` for a webhook"
+            );
+            bot
         }
         Some(PeopleCommand::Digest { off, after, quiet }) => {
             let (quiet_from, quiet_until) = quiet.unwrap_or_default();

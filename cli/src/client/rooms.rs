@@ -95,7 +95,11 @@ pub(crate) async fn run(options: &ConnectArgs, repeat: &RetryArgs, command: Room
         }
         RoomCommand::Remove { room, person, reason } => {
             let (room, person) = (room_id(&client, &room).await?, person_id_to_restrict(&client, &person).await?);
-            client.remove(&room, &person, &reason).await
+            let removed = client.remove(&room, &person, &reason).await;
+            if let Ok(commit) = &removed {
+                super::offboarding::note_removal(&client, commit, &person).await;
+            }
+            removed
         }
         RoomCommand::Role { room, person, role } => {
             let (room, person) = (room_id(&client, &room).await?, person_id_to_restrict(&client, &person).await?);
@@ -146,7 +150,7 @@ async fn show_created(client: &Client, options: &ConnectArgs, room: Room) -> any
 /// Prints the room, seq and time of a committed change.
 pub(crate) fn show_commit(options: &ConnectArgs, commit: &Commit) -> anyhow::Result<()> {
     if commit.provisional {
-        eprintln!("note: this change is provisional: it is saved in the room's office, and has no off-site copy yet");
+        crate::connect::note_provisional();
     }
     if options.output == Output::Json {
         return render::message(commit);
@@ -209,8 +213,11 @@ async fn members(client: &Client, options: &ConnectArgs, room: &str) -> anyhow::
         }
         return Ok(());
     }
+    let mut owners = NameCache::default();
+    owners.fetch(client, all.iter().filter_map(|member| names.owner(&member.person))).await;
     let rows = all.iter().map(|member| {
-        let name = names.label(&member.person).to_owned();
+        let owner = names.owner(&member.person).map(|owner| format!(" of {}", owners.show(owner)));
+        let name = names.label(&member.person).to_owned() + &owner.unwrap_or_default();
         vec![member.person.clone(), name, render::role(member.role).to_owned(), member.since_seq.to_string()]
     });
     render::table(&["person", "name", "role", "since"], rows)

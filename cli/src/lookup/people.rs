@@ -29,6 +29,8 @@ pub(crate) struct NameCache {
     by_id: HashMap<String, String>,
     /// The labels of the bots in `by_id` that have a name.
     bots: HashMap<String, String>,
+    /// The owners of the bots in `by_id`.
+    owners: HashMap<String, String>,
 }
 
 impl NameCache {
@@ -48,10 +50,17 @@ impl NameCache {
         }
         for batch in new.chunks(BATCH) {
             if let Ok(Ok(people)) = tokio::time::timeout(LOOKUP_TIMEOUT, client.get_people(batch)).await {
+                let owned = people.iter().filter(|account| !account.owner.is_empty());
+                self.owners.extend(owned.map(|bot| (bot.id.clone(), bot.owner.clone())));
                 self.bots.extend(people.iter().filter_map(bot_label));
                 self.by_id.extend(people.into_iter().map(display_name));
             }
         }
+    }
+
+    /// Returns the id of a bot's owner.
+    pub(crate) fn owner(&self, id: &str) -> Option<&str> {
+        self.owners.get(id).map(String::as_str)
     }
 
     pub(crate) fn get(&self, id: &str) -> Option<&str> {

@@ -48,6 +48,9 @@ async fn confined_shard_without_a_home_gives_final_acks_only_from_two_sites() {
     cluster.dev(&["partition", "bangalore", "--quiet"]);
     assert!(bob.is_provisional(&bob.send(&room.id, "only in Denver").await.unwrap()));
     assert!(create().await.provisional);
+    // An erasure has no field for the mark, so it shows that the dispatcher marks any change.
+    let erased = operator(&format!("audit erase {} 2 --ground test", room.id));
+    assert!(erased.contains("this change is provisional"), "{erased}");
     until_status_shows(cluster, BOSTON, "UNREACHABLE").await;
     assert!(operator("cluster shards add 1 --confined boston,bangalore --no-wait").contains("cannot open yet"));
     operator("cluster shards cancel");
