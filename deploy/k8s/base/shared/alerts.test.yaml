@@ -75,6 +75,7 @@ tests:
       - {series: 'hansard_router_ldap_failures_total{instance="r0"}', values: '0+1x30'}
       - {series: 'hansard_router_ldap_looks_total{instance="r0"}', values: '9x30'}
       - {series: 'hansard_router_ldap_leavers_held{instance="r0"}', values: '0x5 70x25'}
+      - {series: 'hansard_node_policy_group_left_timestamp_seconds{instance="n0"}', values: '0x5 360x25'}
       - {series: 'hansard_node_accounts_stopped{instance="n0"}', values: '0x5 1x25'}
       - {series: 'hansard_router_flood_messages_total{instance="r0"}', values: '0x5 0+900x25'}
       - {series: 'hansard_router_flood_messages_total{instance="r1"}', values: '0+60x30'}
@@ -102,6 +103,7 @@ tests:
           - {labels: '{alertname="HansardKeysNotFetched"}', value: 1}
           - {labels: '{alertname="HansardDirectoryNotRead"}', value: 1}
           - {labels: '{alertname="HansardLeaversHeld"}', value: 1}
+          - {labels: '{alertname="HansardPolicyGroupLeft"}', value: 1}
           - {labels: '{alertname="HansardAccountStopped"}', value: 1}
           - {labels: '{alertname="HansardAccountFloods"}', value: 1}
           - {labels: '{alertname="HansardNotReady"}', value: 1}
@@ -424,6 +426,7 @@ tests:
       - {series: 'hansard_node_leaders{cluster="d",instance="n"}', values: '6x90'}
       - {series: 'hansard_node_links{cluster="b",instance="n"}', values: '2x90'}
       - {series: 'hansard_node_accepting{cluster="b",instance="n"}', values: '1x90'}
+      - {series: 'hansard_node_policy_group_left_timestamp_seconds{cluster="b",instance="n"}', values: '0x90'}
       - {series: 'hansard_node_accounts_stopped{cluster="b",instance="n"}', values: '0x90'}
       - {series: 'hansard_node_clock_seconds{cluster="b",instance="n"}', values: '0.4+60x90'}
       - {series: 'hansard_node_clocks_disbelieved_seconds{cluster="b",instance="n"}', values: '0x90'}
