@@ -43,6 +43,8 @@ struct State {
     ready: Option<ReadySegment>,
     /// Released segments that are waiting to be recycled.
     retired: Vec<u64>,
+    /// Released segments whose recycling failed. The next release or poll of a scrub tries them again.
+    failed: Vec<u64>,
     spares: Vec<String>,
     busy: bool,
     /// Whether a scrub is in progress. Released segments are then deleted instead of recycled.
@@ -117,7 +119,8 @@ impl Segments {
 
     /// Recycles segments that are no longer needed. The header that releases them must already be durable.
     pub(crate) fn retire(&self, numbers: Vec<u64>) -> io::Result<()> {
-        self.state().retired.extend(numbers);
+        let failed = std::mem::take(&mut self.state().failed);
+        self.state().retired.extend(numbers.into_iter().chain(failed));
         if self.threaded {
             self.changed.notify_all();
             return Ok(());
@@ -153,6 +156,10 @@ impl Segments {
 
     /// Returns whether all segments before `below` and all spares have been deleted.
     pub(crate) fn old_files_removed(&self, below: u64) -> io::Result<bool> {
+        let has_failed = !self.state().failed.is_empty();
+        if has_failed {
+            self.retire(Vec::new())?;
+        }
         let names = self.disk.list(DIR)?;
         let is_old = |name: &String| match segment_number(name) {
             Some(number) => number < below,
@@ -191,7 +198,7 @@ impl Segments {
             state.busy = true;
             drop(state);
             if let Err(error) = self.recycle() {
-                report(error, "old log segments could not be recycled; a restart removes them");
+                report(error, "old log segments could not be recycled; will retry");
             }
             let wanted = self.state().wanted.take();
             match wanted.map(|header| self.make(header)) {
@@ -213,21 +220,30 @@ impl Segments {
 
     fn recycle(&self) -> io::Result<()> {
         let retired = std::mem::take(&mut self.state().retired);
-        for number in &retired {
-            failpoint::io(Point::SegmentRetire)?;
-            let removed = {
-                let state = self.state();
-                state.scrubbing || state.spares.len() >= self.max_spares
-            };
-            if removed {
-                self.disk.remove(&segment_name(*number))?;
-            } else {
-                let spare = spare_name(*number);
-                self.disk.rename(&segment_name(*number), &spare)?;
-                self.state().spares.push(spare);
+        for (at, number) in retired.iter().enumerate() {
+            if let Err(error) = self.recycle_one(*number) {
+                // The failed segment goes last, so that it cannot block the others.
+                let again = Some(number).filter(|_| error.kind() != io::ErrorKind::NotFound);
+                self.state().failed.extend(retired[at + 1..].iter().chain(again));
+                return Err(error);
             }
         }
         if retired.is_empty() { Ok(()) } else { self.disk.sync_dir(DIR) }
+    }
+
+    fn recycle_one(&self, number: u64) -> io::Result<()> {
+        failpoint::io(Point::SegmentRetire)?;
+        let removed = {
+            let state = self.state();
+            state.scrubbing || state.spares.len() >= self.max_spares
+        };
+        if removed {
+            return self.disk.remove(&segment_name(number));
+        }
+        let spare = spare_name(number);
+        self.disk.rename(&segment_name(number), &spare)?;
+        self.state().spares.push(spare);
+        Ok(())
     }
 
     fn make(&self, header: SegmentHeader) -> io::Result<ReadySegment> {
@@ -280,5 +296,29 @@ impl Segments {
                 Err(error)
             }
         }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::fs;
+
+    use super::*;
+    use crate::disk::RealDisk;
+
+    // Promise erased-is-gone.
+    #[test]
+    fn scrub_removes_segments_whose_recycling_failed() {
+        let dir = tempfile::tempdir().unwrap();
+        let obstacle = dir.path().join(spare_name(1));
+        fs::create_dir_all(&obstacle).unwrap();
+        for number in [1, 2] {
+            fs::write(dir.path().join(segment_name(number)), "erased").unwrap();
+        }
+        let segments = Segments::new(Arc::new(RealDisk::new(dir.path())), 6, 2, false, Box::new(|| false));
+        segments.retire(vec![1, 2]).unwrap_err();
+        fs::remove_dir(obstacle).unwrap();
+        segments.begin_scrub().unwrap();
+        assert!(segments.old_files_removed(3).unwrap());
     }
 }
