@@ -307,7 +307,9 @@ fn failover_leaves_confined_shard_behind_until_it_is_declared_lost() {
     assert_eq!(company.approve(fail_over(false)), Err(Refusal::NoLease));
     assert_eq!(company.approve(fail_over(true)), Ok(()));
     assert_eq!(company.view().failovers["boston"].shards, [shard]);
-    assert_eq!(company.approve(declare(0, true)), Err(Refusal::ShardNotLost), "it has lost only one voter");
+    let rule = std::mem::replace(&mut company.rule, OFFICE_REACHABLE);
+    assert_eq!(company.approve(declare(0, true)), Err(Refusal::ShardNotLost), "it still has a leader");
+    company.rule = rule;
     assert_eq!(company.approve(declare(3, true)), Err(Refusal::ShardUnknown));
     assert_eq!(company.approve(declare(2, false)), Err(Refusal::NoNodeAtSites));
 
@@ -343,4 +345,18 @@ fn declaring_a_shard_lost_fences_only_its_unreachable_decommissioned_nodes() {
     assert_eq!(company.run(BOB, approval), Ok(()));
     assert_eq!([4, 5, 6].map(|id| company.view().is_fenced(id)), [false, true, true]);
     assert!(company.view().shards[2].is_confined(), "the surviving replica must stay at its site");
+}
+
+#[test]
+fn shard_that_lost_a_voter_and_the_target_of_a_move_can_be_declared_lost() {
+    let mut company = at_level_4();
+    let shard = company.grow("", &[], &[1, 2, 5]);
+    let declare = ApprovalAction::DeclareLost { ordinal: 2, unconfine: false };
+    for action in [MetaAction::RaiseLevel(5), MetaAction::DecommissionNode(5)] {
+        assert_eq!(company.run(SYSTEM, action), Ok(()));
+    }
+    assert_eq!(company.approve(declare), Err(Refusal::ShardNotLost), "it has lost only one voter");
+    assert_eq!(company.run(SYSTEM, MetaAction::DecommissionNode(6)), Ok(()));
+    assert_eq!(company.approve(declare), Ok(()));
+    assert!(company.view().awaits_successor(shard));
 }

@@ -8,12 +8,14 @@ use crate::base::ids::{NodeId, PersonId};
 use crate::base::refusal::Refusal;
 use crate::base::stored_text::LOST_SHARD;
 use crate::level::LOST_SHARDS;
+use crate::limits::REPLICAS;
 use crate::meta::context::Cx;
 use crate::meta::model::failover::OfficeFailover;
 use crate::meta::model::placement::{NodeState, ShardPlace};
 use crate::meta::view::MetaView;
 
-fn failover_name(ordinal: u16) -> String {
+/// Returns the name under which the declaration of a shard is stored.
+pub fn failover_name(ordinal: u16) -> String {
     format!("{LOST_SHARD}{ordinal}")
 }
 
@@ -39,6 +41,20 @@ fn has_allowed_node(view: &MetaView, place: &ShardPlace) -> bool {
     view.nodes.values().any(|node| node.state == NodeState::Active && place.allows_site(&node.info.site))
 }
 
+/// Whether a majority of the recorded voters of `place` remains without the `lost` and the fenced nodes.
+pub fn keeps_quorum(view: &MetaView, place: &ShardPlace, lost: &[NodeId]) -> bool {
+    place.voters.iter().filter(|id| !lost.contains(id) && !view.is_fenced(**id)).count() > place.voters.len() / 2
+}
+
+/// Whether a shard may have lost its quorum in a move, which is recorded only once it is complete. That takes a lost
+/// voter and a lost target. The proposing node must then confirm that the shard has no leader.
+fn may_have_lost_move(view: &MetaView, place: &ShardPlace) -> bool {
+    let is_target = |id: &NodeId| is_leaving(view, *id) && !place.voters.contains(id);
+    let has_lost_voter = place.voters.iter().any(|id| is_leaving(view, *id));
+    // A shard with fewer than three voters needs the target itself for its quorum.
+    (has_lost_voter || place.voters.len() < REPLICAS) && view.nodes.keys().any(is_target)
+}
+
 /// Checks that a shard can be declared lost now.
 pub(in crate::meta) fn check(cx: &Cx<'_, '_>, ordinal: u16, unconfine: bool) -> Result<(), Refusal> {
     let view = &*cx.view;
@@ -47,11 +63,12 @@ pub(in crate::meta) fn check(cx: &Cx<'_, '_>, ordinal: u16, unconfine: bool) -> 
     }
     let place = view.shards.get(usize::from(ordinal)).ok_or(Refusal::ShardUnknown)?;
     let lost = lost_nodes(view, place);
-    let remains = |id: &&NodeId| !lost.contains(id) && !view.is_fenced(**id);
-    let keeps_quorum = |place: &ShardPlace| place.voters.iter().filter(remains).count() > place.voters.len() / 2;
-    if cx.rule == failover::OFFICE_REACHABLE || (keeps_quorum(place) && !view.awaits_successor(place.shard)) {
+    let is_lost = !keeps_quorum(view, place, &lost) || view.awaits_successor(place.shard);
+    // A pending failover already covers such a move, and its wait for the lease must not be skipped.
+    let may_be_lost = may_have_lost_move(view, place) && !view.awaits_failover(place.shard);
+    if cx.rule == failover::OFFICE_REACHABLE || !(is_lost || may_be_lost) {
         Err(Refusal::ShardNotLost)
-    } else if !view.meta.iter().all(keeps_quorum) {
+    } else if !view.meta.iter().all(|meta| keeps_quorum(view, meta, &lost)) {
         Err(Refusal::TooLittleOutside)
     } else if !unconfine && !has_allowed_node(view, place) {
         Err(Refusal::NoNodeAtSites)
