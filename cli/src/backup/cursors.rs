@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use anyhow::Result;
 use futures_util::future::join_all;
 use hansard_domain::ShardId;
+use hansard_domain::stored_text::ON_DEMAND_BACKUPS;
 use hansard_node::rebuild::{BACKUPS, takes_backups};
 use hansard_record::{Record, RecordError};
 
@@ -67,14 +68,22 @@ pub(super) async fn advance(record: &Record, worker: &str, taken: &Manifest) -> 
     Ok(())
 }
 
-/// Returns the audit log size up to which other sites' schedules have copied each shard that this worker may not read,
-/// by ordinal. Omits the shards for which no schedule reports its progress.
+/// Records how far `backup create` has copied the confined shards, so that other sites keep the matching backups.
+pub(super) async fn advance_confined(record: &Record, taken: &Manifest) -> Result<()> {
+    for (shard, copy) in taken.shards.iter().filter(|(_, copy)| !copy.confined.is_empty() && !copy.unreachable) {
+        record.move_cursor(ON_DEMAND_BACKUPS, shard.parse()?, copy.size).await?;
+    }
+    Ok(())
+}
+
+/// Returns the audit log size up to which other sites have copied each shard that this worker may not read,
+/// by ordinal. Omits the shards that no site has backed up.
 pub(super) async fn backed_up_elsewhere(record: &Record) -> Result<BTreeMap<usize, u64>> {
     let mut sizes = BTreeMap::new();
     for room in record.room_shard_list().await?.into_iter().filter(|room| room.is_withheld) {
         let cursors = record.cursors_in(room.id).await?.into_iter();
-        let schedules = cursors.filter(|cursor| takes_backups(&cursor.worker) && cursor.worker != UNCOVERED);
-        sizes.extend(schedules.map(|cursor| (room.ordinal, cursor.index)).max());
+        let copies = |worker: &str| worker == ON_DEMAND_BACKUPS || (takes_backups(worker) && worker != UNCOVERED);
+        sizes.extend(cursors.filter(|cursor| copies(&cursor.worker)).map(|cursor| (room.ordinal, cursor.index)).max());
     }
     Ok(sizes)
 }

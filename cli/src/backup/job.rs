@@ -199,9 +199,18 @@ impl BackupJob<'_> {
         Ok(taken)
     }
 
-    /// Reports a schedule's progress. The backup is complete even if this fails.
+    /// Reports the progress. The backup is complete even if this fails.
     async fn report(&self, taken: &Manifest) {
-        let Some(worker) = self.worker else { return };
+        let Some(worker) = self.worker else {
+            if let Err(error) = cursors::advance_confined(self.record, taken).await {
+                let error = format!("{error:#}");
+                tracing::warn!(
+                    error,
+                    "cannot report backup progress; --keep at other sites will not count this backup"
+                );
+            }
+            return;
+        };
         let unreachable = taken.unreachable();
         if unreachable.is_empty() {
             tracing::info!(id = taken.id, until = taken.until, full = taken.after.is_none(), "backup completed");

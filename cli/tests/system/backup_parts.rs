@@ -264,6 +264,15 @@ async fn confined_shard_reaches_only_the_backups_and_workers_of_its_sites() {
     let point = take(&cluster, &outside, "worker-bangalore.toml", "0/1");
     take(&cluster, &inside, "worker-denver.toml", "0/1");
     workers.search_and_scan_only_inside(&cluster, room.trim()).await;
+    // Denver takes no further backup, so `point` stays the last complete one in Bangalore, and must not expire.
+    let pruned = folders.path().join("pruned");
+    assert!(Command::new("cp").arg("-pR").args([&outside, &pruned]).status().unwrap().success());
+    let mut prune = backup(&["create", "--full", "--keep", "1s"], &[&pruned]);
+    prune.arg("--config").arg(cluster.data().join("dev/worker-bangalore.toml"));
+    for _ in 0..2 {
+        run(&mut prune).expect("a backup");
+    }
+    assert!(list(&pruned).iter().any(|backup| backup["id"] == point));
     drop(cluster);
     assert_eq!([&inside, &outside].map(|store| !files_with(store, MARKER).is_empty()), [true, false]);
 

@@ -22,6 +22,11 @@ pub const LOST_SHARD: &str = "shard ";
 pub const FAILOVER_IMMEDIATE: &str = "said to be gone";
 /// The end of a failover statement's source if the failover waited for the lease to expire.
 pub const FAILOVER_AFTER_LEASE: &str = "after its lease";
+/// Precedes the backup's id in the source of a single shard's restore.
+pub const FAILOVER_FROM_BACKUP: &str = "from backup ";
+
+/// The name of the cursor that `backup create` moves in confined shards. It has no schedule, so it never stalls.
+pub const ON_DEMAND_BACKUPS: &str = "on-demand-backup";
 
 /// The name of the contact rule that `outside_talks_to` generates. Policies are compared by rule name.
 pub const EXTERNAL_CONTACT_RULE: &str = "Others need an approval to talk to people from outside";
@@ -134,7 +139,10 @@ pub fn display_source(stored: &str) -> String {
     const PHRASES: Phrases =
         &[(FAILOVER_IMMEDIATE, "declared destroyed"), (FAILOVER_AFTER_LEASE, "after its lease expired")];
     match stored.strip_prefix(FAILOVER_SOURCE) {
-        Some(rest) => format!("an off-site replica (forced failover without nodes [{})", replace(rest, PHRASES)),
+        Some(rest) => match rest.rsplit_once(&format!(", {FAILOVER_FROM_BACKUP}")) {
+            Some((lost, backup)) => format!("backup {backup} (without nodes [{lost})"),
+            None => format!("an off-site replica (forced failover without nodes [{})", replace(rest, PHRASES)),
+        },
         None => stored.to_owned(),
     }
 }

@@ -2,6 +2,7 @@
 
 use std::fmt;
 
+use hansard_domain::stored_text::ON_DEMAND_BACKUPS;
 use hansard_domain::{Cursor, ShardId, read};
 use prometheus_client::{
     encoding::{DescriptorEncoder, EncodeMetric},
@@ -37,6 +38,7 @@ pub(crate) fn stalled_cursors(node: &Node, keeper: &Replica) -> Vec<(i64, Cursor
         Some(next.header.time_us)
     };
     let cursors = read::cursors(&keeper.rows()).unwrap_or_default().into_iter();
+    let cursors = cursors.filter(|cursor| cursor.name != ON_DEMAND_BACKUPS);
     cursors.map(|cursor| (stalled_us(now_us, cursor.moved_us, next_us(&cursor)), cursor)).collect()
 }
 
