@@ -72,6 +72,10 @@ const EXAMPLES: &[(&str, &str)] = &[
         "Restore the latest backup",
         "hansard backup restore --store /mnt/backups --config node.toml --by 'Ann Smith' --by 'Bob Jones'",
     ),
+    (
+        "Restore shard 4 on a stopped node",
+        "hansard backup restore-shard 4 --store /mnt/backups --config node.toml --by Ann --by Bob",
+    ),
     ("Report what would be lost", "hansard recover ./old-node2 --config node.toml --by 'Ann Smith' --by 'Bob Jones'"),
     (
         "Proceed, with the code that the first run printed",

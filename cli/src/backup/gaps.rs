@@ -5,6 +5,7 @@ use std::collections::BTreeSet;
 use anyhow::Result;
 use clap::Args;
 use futures_util::TryStreamExt;
+use hansard_domain::ShardId;
 use hansard_node::rebuild::GivenUp;
 
 use super::catalog::{Catalog, RestorePoint, read_intact, shard_list};
@@ -76,6 +77,19 @@ impl Catalog {
             }
         }
         Ok(point)
+    }
+
+    /// Returns the point with `id`, or else the newest, with `shard` at its newest copy up to there. Returns `None` if
+    /// there is no such copy.
+    pub(super) async fn newest_with(&self, id: Option<&str>, shard: ShardId) -> Result<Option<RestorePoint>> {
+        let (mut point, name) = (self.find(id, None, &|_| false).await?, shard.to_string());
+        let Ok(position) = point.manifest.position(shard) else { return Ok(None) };
+        if self.lacks(&point, &name, position).await? {
+            let Some(older) = self.newest_copy(&point, &name).await? else { return Ok(None) };
+            point.manifest.shards.remove(&name);
+            point.manifest.others.insert(name, older);
+        }
+        Ok(Some(point))
     }
 
     /// Returns the newest position that any chain has of a shard before `point`.

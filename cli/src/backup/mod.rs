@@ -13,6 +13,7 @@ mod keys;
 mod layout;
 mod list;
 mod manifest;
+mod operators;
 mod pack;
 mod parts;
 mod plan;
@@ -21,6 +22,7 @@ mod recover;
 mod recover_office;
 mod repository;
 mod restore;
+mod restore_shard;
 pub(crate) mod schedule;
 mod scratch;
 mod store_args;
@@ -35,7 +37,6 @@ use anyhow::{Context, Result};
 use chrono::Utc;
 use clap::{Args, Subcommand};
 use hansard_domain::part::Part;
-use hansard_domain::restored;
 use hansard_node::NodeConfig;
 use hansard_node::rebuild::{RestoreOptions, RestorePlan};
 use hansard_runtime::telemetry;
@@ -47,9 +48,10 @@ use self::manifest::format_time;
 use self::plan::{PlanArgs, PlanFile};
 pub(crate) use self::recover::{RecoverArgs, run as recover};
 pub(crate) use self::recover_office::{RecoverOfficeArgs, run as recover_office};
+use self::restore_shard::RestoreShardArgs;
 use self::store_args::{PointArgs, StoreArgs, StoresArgs};
 use self::verify::VerifyArgs;
-use crate::exit::{Exit, Failure};
+use crate::exit::Exit;
 use crate::os::descriptors;
 use crate::output::{Output, print};
 use crate::parse::duration;
@@ -97,6 +99,14 @@ pub(crate) enum BackupCommand {
     ///
     /// If the backup is encrypted, the node's `cluster_key` file must contain the backup's key.
     Restore(Box<RestoreArgs>),
+    /// Restore one shard that has lost all its replicas, while the rest of the cluster keeps running.
+    ///
+    /// Stop one active node at a site that the shard allows, and run this on its machine with its settings. Start the
+    /// node again, and run `hansard cluster declare-lost`. The shard then resumes from the copy, unless a replica
+    /// survives. Requires feature level 5.
+    ///
+    /// WARNING: the shard loses all changes made after its backup, including deletions and removals of members.
+    RestoreShard(Box<RestoreShardArgs>),
 }
 
 #[derive(Debug, Args)]
@@ -151,17 +161,7 @@ pub(crate) struct Operators {
 
 impl Operators {
     fn names(&self) -> Result<[String; 2]> {
-        match &self.by[..] {
-            [one, other]
-                if one.trim() != other.trim() && restored::is_valid_text(one) && restored::is_valid_text(other) =>
-            {
-                Ok([one.trim().to_owned(), other.trim().to_owned()])
-            }
-            _ => Err(Failure::usage(
-                "two different operators must authorise this; name both, as in --by \"Ann Smith\" --by \"Bob Jones\"",
-            )
-            .into()),
-        }
+        operators::two_names(&self.by)
     }
 
     fn revokes_tokens(&self) -> bool {
@@ -178,6 +178,7 @@ pub(crate) async fn run(command: BackupCommand) -> Result<Exit> {
         BackupCommand::Verify(args) => verify::run(*args).await,
         BackupCommand::Plan(args) => plan::run(*args).await,
         BackupCommand::Restore(args) => restore(*args).await,
+        BackupCommand::RestoreShard(args) => restore_shard::run(*args).await,
     }
 }
 
@@ -247,7 +248,12 @@ async fn restore(args: RestoreArgs) -> Result<Exit> {
     let until_us = point.until_us();
     warn_if_in_future(until_us);
     let mut erased = catalog.erasures_since(&point).await?;
-    erased.extend(Catalog::open(&args.erased_in).await?.erasures_since(&point).await?);
+    let mut later = Vec::new();
+    for store in &args.erased_in {
+        let other = Catalog::open(std::slice::from_ref(store)).await?;
+        erased.extend(other.erasures_since(&point).await?);
+        later.push(other);
+    }
     let options = RestoreOptions {
         source: format!("backup {}", point.manifest.id),
         by,
@@ -259,7 +265,8 @@ async fn restore(args: RestoreArgs) -> Result<Exit> {
         // The decisions that `meta` recorded since the backup are lost, and even the newest backup may be a day old.
         lacks_decisions: true,
     };
-    let (entries, cluster) = restore::restore(&catalog, &point, &config, plan.clone(), given_up, options).await?;
+    let (entries, cluster) =
+        restore::restore(&catalog, &later, &point, &config, plan.clone(), given_up, options).await?;
     print::line(&format!("restored {entries} audit log entries, up to {}", format_time(until_us)))?;
     match plan.filter(|plan| plan.nodes.len() > 1) {
         Some(plan) => print_remaining_nodes(&plan, &config)?,

@@ -11,7 +11,7 @@ use futures_util::{StreamExt, stream};
 use hansard_domain::meta::MetaView;
 use hansard_domain::{ClusterId, ShardId};
 use hansard_node::NodeConfig;
-use hansard_node::rebuild::{GivenUp, Rebuild, RebuildError, RestoreOptions, RestorePlan};
+use hansard_node::rebuild::{Erasure, GivenUp, Rebuild, RebuildError, RestoreOptions, RestorePlan};
 use hansard_runtime::OsEntropy;
 use hansard_storage::Keyring;
 use tokio::task::{JoinSet, block_in_place};
@@ -40,20 +40,24 @@ struct Loader {
 }
 
 /// Restores this node's shards, which are all shards unless there is a plan. Returns the number of audit log entries
-/// and the new cluster id.
+/// and the new cluster id. `later` has the stores of clusters that were restored from this one.
 pub(super) async fn restore(
     catalog: &Catalog,
+    later: &[Catalog],
     point: &RestorePoint,
     config: &NodeConfig,
     plan: Option<RestorePlan>,
     given_up: GivenUp,
-    options: RestoreOptions,
+    mut options: RestoreOptions,
 ) -> Result<(u64, ClusterId)> {
     let choose = |rebuild: &Rebuild, view: &MetaView| {
         let empty = given_up.shards(view).map_err(refusal)?;
         Ok(rebuild.own_shards(view).map_err(refusal)?.into_iter().filter(|shard| !empty.contains(shard)).collect())
     };
-    let (rebuild, entries, _) = load(catalog, point, config, plan, given_up.clone(), &choose).await?;
+    let (rebuild, entries, shards) = load(catalog, point, config, plan, given_up.clone(), &choose).await?;
+    let catalogs: Vec<&Catalog> = std::iter::once(catalog).chain(later).collect();
+    let released = erasures_of_released(&rebuild, &shards, &catalogs, config, &options.erasures).await;
+    options.erasures.extend(released);
     let options = RestoreOptions { now_us: Utc::now().timestamp_micros(), ..options };
     Ok((entries, block_in_place(|| rebuild.finish(&options, &OsEntropy))?))
 }
@@ -70,6 +74,51 @@ pub(super) async fn verify(
         load(catalog, point, config, None, GivenUp::default(), &|_, view| Ok(choose(view))).await?;
     block_in_place(|| rebuild.abandon())?;
     Ok((entries, shards))
+}
+
+/// Rebuilds `meta` and one room shard.
+pub(super) async fn load_shard(
+    catalog: &Catalog,
+    point: &RestorePoint,
+    config: &NodeConfig,
+    shard: ShardId,
+) -> Result<Rebuild> {
+    Ok(Box::pin(load(catalog, point, config, None, GivenUp::default(), &|_, _| Ok(vec![shard]))).await?.0)
+}
+
+/// Returns the erasures of the held texts in `rebuild` that were later released and erased. A shard that may have such
+/// a text is rebuilt once more, from its newest backup. Damage to that backup must not prevent the restore.
+pub(super) async fn erasures_of_released(
+    rebuild: &Rebuild,
+    shards: &[ShardId],
+    catalogs: &[&Catalog],
+    config: &NodeConfig,
+    erasures: &[Erasure],
+) -> Vec<Erasure> {
+    let (scratch, mut found) = (NodeConfig { data: rebuild.scratch_dir(), ..config.clone() }, Vec::new());
+    let search = async |catalog: &Catalog, shard: ShardId| {
+        let held = block_in_place(|| rebuild.held_in_erased_rooms(shard, erasures))?;
+        let point = if held.is_empty() { None } else { catalog.newest_with(None, shard).await? };
+        let Some(point) = point else { return Ok(Vec::new()) };
+        let newest = load_shard(catalog, &point, &scratch, shard).await?;
+        let released = block_in_place(|| newest.erasures_of_released(shard, &held, erasures));
+        discard(newest);
+        anyhow::Ok(released?)
+    };
+    for catalog in catalogs {
+        for &shard in shards {
+            match search(catalog, shard).await {
+                Ok(released) => found.extend(released),
+                Err(error) => eprintln!(
+                    "note: erased messages may reappear in the review queue, because the newest backup of shard \
+                     {shard} cannot be read: {error:#}"
+                ),
+            }
+        }
+    }
+    // The directory exists only if a shard was rebuilt.
+    let _ = std::fs::remove_dir_all(&scratch.data);
+    found
 }
 
 /// Rebuilds `meta` first, because only it says which shards existed at the restore point and where they may be stored.

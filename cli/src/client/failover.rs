@@ -59,7 +59,8 @@ pub(super) async fn warn_of_loss(client: &Client, approvals: &[Act]) {
         if let Some(LostShard { shard, .. }) = &approval.lost_shard {
             eprintln!(
                 "warning: request {}: the lost nodes of shard {shard} can never rejoin, and changes that only they stored \
-                 are lost. If no replica survives, the shard restarts empty, without its rooms and its audit log.",
+                 are lost. If no replica survives, the shard restarts empty, without its rooms and its audit log, \
+                 unless you first run `hansard backup restore-shard`.",
                 approval.id
             );
         }
@@ -68,7 +69,8 @@ pub(super) async fn warn_of_loss(client: &Client, approvals: &[Act]) {
         for shard in left_behind(&status, &failover.office) {
             eprintln!(
                 "warning: request {}: shard {shard} has no replica outside the office, and stays unavailable. After the \
-                 failover, give it up with `hansard cluster declare-lost {shard}`, or restore the cluster from a backup.",
+                 failover, run `hansard backup restore-shard` if you have a backup, and then \
+                 `hansard cluster declare-lost {shard}`.",
                 approval.id
             );
         }

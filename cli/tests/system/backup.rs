@@ -10,8 +10,9 @@ use std::{
 use hansard_client::{
     Client, Item, Start,
     v1::{
-        Event, GapReason, GetClusterStatusResponse, ListHistoryRequest, ListHistoryResponse, ListReviewsRequest, Look,
-        NodeState, Role, SetProfileRequest, Visibility,
+        DecideReviewRequest, DecideReviewResponse, Event, GapReason, GetClusterStatusResponse, ListHistoryRequest,
+        ListHistoryResponse, ListReviewsRequest, Look, NodeState, ReviewDecision, ReviewItem, Role, SetProfileRequest,
+        Visibility,
     },
 };
 
@@ -99,15 +100,19 @@ async fn history(person: &Client, room: &str) -> Vec<Event> {
 
 /// Returns the texts that are held for review, as the reviewer Rita sees them in case 7.
 async fn held(cluster: &Cluster) -> Vec<String> {
-    let (rita, mut texts) = (client(cluster, "rita").await, Vec::new());
+    held_items(cluster).await.into_iter().map(|item| item.text).collect()
+}
+
+async fn held_items(cluster: &Cluster) -> Vec<ReviewItem> {
+    let (rita, mut items) = (client(cluster, "rita").await, Vec::new());
     let access = Some(Look { case: "7".into(), reason: "every morning".into() });
     let mut request = ListReviewsRequest { look: access, ..Default::default() };
     loop {
         let page = rita.reviews(&request).await.expect("in scope");
-        texts.extend(page.items.into_iter().map(|item| item.text));
+        items.extend(page.items);
         request.page_token = page.next_page_token;
         if request.page_token.is_empty() {
-            return texts;
+            return items;
         }
     }
 }
@@ -355,12 +360,12 @@ async fn erased_messages_stay_erased_after_restoring_an_older_backup() {
         String::from_utf8_lossy(&sent.stderr).contains("by telephone")
     })
     .await;
-    for (who, text) in [(&alice, "falcon, says Alice"), (&bob, "falcon, says Bob")] {
+    for (who, text) in [(&alice, "falcon, says Alice"), (&bob, "falcon, says Bob"), (&bob, "falcon, released")] {
         assert_eq!(reason(who.send(&plans, text).await), "HELD_FOR_REVIEW");
     }
     cluster.run("alice", 0, &["audit", "case", "open", "7", "Supervision"]);
     run_and_approve(&cluster, &["audit", "scope", "give", "rita", "--case", "7", "--room", &plans]);
-    assert_eq!(held(&cluster).await, ["falcon, says Alice", "falcon, says Bob"]);
+    assert_eq!(held(&cluster).await, ["falcon, says Alice", "falcon, says Bob", "falcon, released"]);
     for who in ["bob", "dora"] {
         cluster.run(who, 0, &["face", "set", crate::messaging::PICTURE]);
         let profile = SetProfileRequest { title: Some(format!("Glassblower {who}")), ..Default::default() };
@@ -370,6 +375,13 @@ async fn erased_messages_stay_erased_after_restoring_an_older_backup() {
     let ground = ["--ground", "GDPR 17(1)(b)"];
     cluster.run("alice", 0, &[&["audit", "forget", "dora"][..], &ground].concat());
     cluster.run("alice", 0, &[&["audit", "erase", &room, &erased.to_string()][..], &ground].concat());
+    let id = held_items(&cluster).await.pop().expect("the newest item").id;
+    let (request_id, decision) = (crate::harness::request_id(), ReviewDecision::Released.into());
+    let release = DecideReviewRequest { request_id, case: "7".into(), id, decision, note: "fine".into() };
+    let _: DecideReviewResponse =
+        rita.call("hansard.v1.AuditService/DecideReview", &release, None).await.expect("released");
+    let released = history(&alice, &plans).await.pop().expect("the released message").seq;
+    cluster.run("alice", 0, &[&["audit", "erase", &plans, &released.to_string()][..], &ground].concat());
     // An operator cannot erase their own messages.
     let done =
         as_second_operator(&cluster, &[&["audit", "erase", &plans, "--person", &alice.person()][..], &ground].concat());

@@ -1,8 +1,12 @@
 //! A shard that is unreachable or lost blocks neither the backups of the others, nor a failover, nor a restore.
 
-use std::{net::TcpListener, path::Path};
+use std::{net::TcpListener, path::Path, sync::Arc};
 
-use hansard_client::v1::{GetClusterStatusResponse, NodeState};
+use hansard_client::v1::{GetClusterStatusResponse, Node, NodeState, Visibility};
+use hansard_domain::{ClusterId, ShardId};
+use hansard_proto::cluster::v1::{self as wire, adjust_shard_request::Change, peer_service_client::PeerServiceClient};
+use hansard_proto::convert::bytes;
+use hansard_runtime::net::{Role, TcpTransport, Tls, TlsPaths, channel};
 use serde_json::Value;
 
 use crate::{
@@ -11,6 +15,7 @@ use crate::{
     evidence::read_with_python,
     harness::{BANGALORE, BOSTON, Cluster, eventually, hansard, request_id},
     record::export,
+    traffic::client,
 };
 
 fn start(args: &[&str]) -> Cluster {
@@ -192,4 +197,91 @@ async fn shard_that_a_restore_gives_up_serves_new_rooms() {
     let room = cluster.run("alice", 0, &["room", "create", "new"]);
     cluster.run("alice", 0, &["send", room.trim(), "hello"]);
     assert!(verify_audit_log(&cluster).contains("was restarted empty by Ann Smith and Bob Jones"));
+}
+
+// Promise backups-restore.
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn shard_without_replicas_is_restored_into_the_running_cluster() {
+    let cluster = start(&["--nodes", "6", "--routers", "1", "--shards", "2", "--sealed"]);
+    eventually("meta has five voters", || status(&cluster).shards[0].voters.len() == 5).await;
+    // The shard on the sixth node can lose all its voters without the majority of `meta`.
+    let GetClusterStatusResponse { nodes, shards, .. } = status(&cluster);
+    let shard = shards.iter().find(|shard| shard.voters.iter().any(|id| !shards[0].voters.contains(id))).unwrap();
+    let (lost, kept): (Vec<_>, Vec<_>) = nodes.iter().partition(|node| shard.voters.contains(&node.id));
+    cluster.fill_only("alice", std::slice::from_ref(&shard.name));
+    let (user, store) = (client(&cluster, "alice").await, tempfile::tempdir().unwrap());
+    let room = user.create_room("clinic", "", Visibility::Private).await.expect("a room").id;
+    let erased = user.send(&room, "my diagnosis").await.expect("sent").seq;
+    user.send(&room, "lunch").await.expect("sent");
+    let first = create(&cluster, store.path());
+    let id = first.split_whitespace().next().unwrap();
+    cluster.run("alice", 0, &["audit", "erase", &room, &erased.to_string(), "--ground", "GDPR 17"]);
+    create(&cluster, store.path());
+    let last_seq = user.send(&room, "too late").await.expect("sent").seq;
+    let restore_on = |node: &str| {
+        let args = ["restore-shard", &shard.name, "--id", id, "--by", "Ann Smith", "--by", "Bob Jones"];
+        run(backup(&args, &[store.path()]).arg("--config").arg(cluster.data().join(format!("dev/{node}.toml"))))
+    };
+    assert!(restore_on(&kept[0].name).unwrap_err().1.contains("stop it first"));
+    for node in &lost {
+        cluster.dev(&["kill", &node.name]);
+    }
+    assert!(restore_on(&lost[0].name).unwrap_err().1.contains("has a replica"));
+    cluster.dev(&["kill", &kept[0].name]);
+    restore_on(&kept[0].name).expect("restored");
+    restore_on(&kept[0].name).expect("a second copy replaces the first");
+    cluster.restart_child(&kept[0].name);
+    for node in &lost {
+        cluster.run("alice", 0, &["cluster", "decommission", &node.name]);
+    }
+    two_operators(&cluster, &["cluster", "declare-lost", &shard.name]).await;
+    wait_until_repaired(&cluster).await;
+
+    assert!(user.send(&room, "after").await.expect("sent").seq > last_seq);
+    let history = cluster.run("alice", 0, &["history", &room]);
+    assert_eq!(["lunch", "diagnosis", "too late"].map(|text| history.contains(text)), [true, false, false]);
+    let report = verify_audit_log(&cluster);
+    assert!(report.contains(&format!("from backup {id}")) && report.contains("by Ann Smith and Bob Jones"), "{report}");
+}
+
+/// Changes the voters of shard 0 as a move does, but does not record them in `meta`. The first is the leader, and the
+/// last is new.
+async fn move_without_recording(cluster: &Cluster, status: &GetClusterStatusResponse, voters: [&Node; 3]) {
+    let file = |name: &str| cluster.data().join("dev").join(name);
+    let tls = Tls::load(&TlsPaths::mutual(file("node1.pem"), file("node1.key"), file("ca.pem"))).unwrap();
+    let [mut leader, _, mut target] = voters.map(|node| {
+        PeerServiceClient::new(channel(Arc::new(TcpTransport), &node.address, Some(tls.clone()), Role::Node).unwrap())
+    });
+    let shard = bytes(status.shards[1].id.parse::<ShardId>().unwrap());
+    let id = bytes(status.cluster.parse::<ClusterId>().unwrap());
+    target.host_shard(wire::HostShardRequest { shard: shard.clone(), cluster: id.clone() }).await.unwrap();
+    let info = |Node { id, name, site, address, .. }| wire::NodeInfo { id, name, site, address };
+    let nodes = voters.into_iter().cloned().map(info).collect();
+    let change = wire::VoterChange { nodes, observers: Vec::new(), epoch: status.shards[1].epoch + 1 };
+    let request = wire::AdjustShardRequest { shard, cluster: id, change: Some(Change::Voters(change)) };
+    assert!(leader.adjust_shard(request).await.unwrap().into_inner().done);
+}
+
+// Promise failover-loses-little.
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn shard_that_was_moving_into_a_destroyed_site_can_be_declared_lost() {
+    let cluster = start(&["--nodes", "5", "--routers", "1", "--shards", "1"]);
+    cluster.run("alice", 0, &["cluster", "transfer", "0", "node3"]);
+    let room = cluster.run("alice", 0, &["room", "create", "plans"]);
+    cluster.run("alice", 0, &["send", room.trim(), "before"]);
+    let before = status(&cluster);
+    let [leader, voter, target] = [("bangalore", true), ("denver", true), ("denver", false)].map(|(site, votes)| {
+        let mut nodes = before.nodes.iter().filter(|node| node.site == site);
+        nodes.find(|node| before.shards[1].voters.contains(&node.id) == votes).unwrap()
+    });
+    // While a voter is unreachable, the controller does not undo the move.
+    cluster.dev(&["kill", &voter.name]);
+    eventually("the failure is noticed", || status(&cluster).nodes.iter().any(|node| !node.reachable)).await;
+    move_without_recording(&cluster, &before, [leader, voter, target]).await;
+    cluster.dev(&["kill", &target.name]);
+    two_operators(&cluster, &["cluster", "failover", "denver", "--gone"]).await;
+    two_operators(&cluster, &["cluster", "declare-lost", "0"]).await;
+    wait_until_repaired(&cluster).await;
+    cluster.run("alice", 0, &["send", room.trim(), "after"]);
+    assert!(cluster.run("alice", 0, &["history", room.trim()]).contains("before"));
 }

@@ -24,7 +24,9 @@ use std::fmt;
 use std::str::FromStr;
 
 use crate::base::ids::{ClusterId, NodeId};
-use crate::base::stored_text::{FAILOVER_AFTER_LEASE, FAILOVER_IMMEDIATE, FAILOVER_SOURCE, LOST_SHARD};
+use crate::base::stored_text::{
+    FAILOVER_AFTER_LEASE, FAILOVER_FROM_BACKUP, FAILOVER_IMMEDIATE, FAILOVER_SOURCE, LOST_SHARD,
+};
 use crate::crypto::tree::Hash;
 use crate::limits::{MAX_OFFICE_BYTES, MAX_REASON_BYTES, MAX_VOTERS};
 
@@ -62,9 +64,18 @@ pub fn is_valid_text(text: &str) -> bool {
 
 /// Returns the statement's source for a shard that fails over without the `lost` voters of `office`.
 pub fn failover_source(office: &str, destroyed: bool, lost: &[NodeId]) -> String {
+    source_without(lost, office, if destroyed { FAILOVER_IMMEDIATE } else { FAILOVER_AFTER_LEASE })
+}
+
+/// Returns the statement's source for a single shard that is restored from a backup. It has the form of a failover's,
+/// because the cluster keeps its id, so that only checkpoints of the `lost` voters may contradict the restored log.
+pub fn backup_copy_source(name: &str, backup: &str, lost: &[NodeId]) -> String {
+    source_without(lost, name, &format!("{FAILOVER_FROM_BACKUP}{backup}"))
+}
+
+fn source_without(lost: &[NodeId], name: &str, detail: &str) -> String {
     let lost: Vec<String> = lost.iter().map(NodeId::to_string).collect();
-    let when = if destroyed { FAILOVER_IMMEDIATE } else { FAILOVER_AFTER_LEASE };
-    format!("{FAILOVER_SOURCE}{}] of {office}, {when}", lost.join(" "))
+    format!("{FAILOVER_SOURCE}{}] of {name}, {detail}", lost.join(" "))
 }
 
 /// Describes what a failover was for, given its stored name: an office, or a shard that was declared lost.

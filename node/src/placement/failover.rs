@@ -25,7 +25,7 @@ use super::{controller::propose_action, steps};
 use crate::{
     error::RunError,
     member::ClusterMember,
-    shard::{MetaShard, ReadError, name_of},
+    shard::{MetaShard, ReadError, backup_copy, name_of},
     sync::Mutex,
 };
 
@@ -133,7 +133,8 @@ fn in_progress(view: &MetaView) -> impl Iterator<Item = (&String, &OfficeFailove
 }
 
 /// Whether an action requests or approves the forced failover of an office in which a majority of the nodes is still
-/// reachable, or declares a shard lost although one of the nodes that this would fence is reachable.
+/// reachable, or declares a shard lost although one of the nodes that this would fence is reachable. A shard whose
+/// recorded voters still have a quorum also counts as reachable while it has a leader.
 pub(crate) async fn targets_reachable_office(
     node: &ClusterMember,
     meta: &MetaShard,
@@ -148,13 +149,21 @@ pub(crate) async fn targets_reachable_office(
     };
     let view = meta.view().borrow().clone();
     if let Some(ApprovalAction::DeclareLost { ordinal, .. }) = change {
-        let lost = view.shards.get(usize::from(ordinal)).map(|place| lost_shards::lost_nodes(&view, place));
-        return Ok(lost.into_iter().flatten().any(|id| !view.is_fenced(id) && node.reachable(id)));
+        let Some(place) = view.shards.get(usize::from(ordinal)) else { return Ok(false) };
+        let lost = lost_shards::lost_nodes(&view, place);
+        return Ok(lost.iter().any(|id| !view.is_fenced(*id) && node.reachable(*id))
+            || (lost_shards::keeps_quorum(&view, place, &lost) && has_leader(node, &view, place.shard)));
     }
     let Some(ApprovalAction::Failover { site, .. }) = change else { return Ok(false) };
     let office_nodes =
         || view.live_nodes().filter(|row| row.info.site == site.as_str() && row.state != NodeState::Standby);
     Ok(office_nodes().filter(|row| node.reachable(row.info.id)).count() > office_nodes().count() / 2)
+}
+
+fn has_leader(node: &ClusterMember, view: &MetaView, shard: ShardId) -> bool {
+    let leads = |id: &NodeId| node.reachable(*id) && node.registry.leads(*id).iter().any(|(led, _)| *led == shard);
+    node.host.replica(shard).is_some_and(|replica| replica.leadership().borrow().serving)
+        || view.nodes.keys().filter(|id| **id != node.local.id).any(leads)
 }
 
 /// Waits until a site is fenced, so that its routers must be refused. Never returns if that does not happen.
@@ -209,8 +218,8 @@ pub(crate) async fn run(node: &ClusterMember, failovers: &Failovers) {
 fn describe_left_behind(view: &MetaView, shards: &[ShardId]) -> String {
     let names: Vec<String> = shards.iter().map(|shard| format!("shard {}", name_of(view, *shard))).collect();
     format!(
-        "a replica of {}, which no remaining node has: run `hansard cluster declare-lost SHARD`, or restore the cluster \
-         from a backup",
+        "a replica of {}, which no remaining node has: run `hansard backup restore-shard` if you have a backup, \
+         and then `hansard cluster declare-lost SHARD`",
         names.join(", ")
     )
 }
@@ -229,9 +238,11 @@ async fn step(
     if !failover.begun {
         return commit(FailoverAction::Begin { site, fenced_us: failover.fenced_us }).await.map(|()| Vec::new());
     }
-    let (ends, mut left) = (fence_all(node, view, &failover.shards).await?, Vec::new());
+    let (mut ends, mut left) = (fence_all(node, view, &failover.shards).await?, Vec::new());
+    let is_declared = lost_shards::is_declaration(view, office);
+    ends.retain(|(_, end)| is_declared || !backup_copy::ends_at((end.last_term, end.last_index)));
     for &shard in &failover.shards {
-        let empty = || choose_empty_successor(view, shard, &ends).filter(|_| lost_shards::is_declaration(view, office));
+        let empty = || choose_empty_successor(view, shard, &ends).filter(|_| is_declared);
         let Some(successor) = choose_successor(view, shard, &ends).or_else(empty) else {
             left.push(shard);
             continue;
@@ -320,7 +331,10 @@ fn choose_successor(view: &MetaView, shard: ShardId, ends: &[(NodeId, wire::LogE
     let place = view.place(shard)?;
     let allowed = copies().filter(|(id, _)| view.allows_node(place, *id));
     let (node, end) = allowed.max_by_key(|(id, end)| (end.last_term, end.last_index, stays(id)))?;
-    let term = copies().map(|(_, end)| end.term).max()? + TERMS_SKIPPED;
+    let term = match backup_copy::ends_at((end.last_term, end.last_index)) {
+        true => term_without_replicas(view, shard),
+        false => copies().map(|(_, end)| end.term).max()? + TERMS_SKIPPED,
+    };
     Some(Successor { node: *node, last: (end.last_term, end.last_index), term, lost: view.fenced_voters(place) })
 }
 
@@ -329,10 +343,15 @@ fn choose_empty_successor(view: &MetaView, shard: ShardId, ends: &[(NodeId, wire
     let place = view.place(shard).filter(|_| ends.iter().all(|(_, end)| end.shard[..] != shard.as_bytes()[..]))?;
     let allowed = steps::active(view).map(|row| row.info.id).filter(|id| view.allows_node(place, *id));
     let node = allowed.min_by_key(|id| view.voters_on(*id))?;
-    // No replica can report the shard's term. After n failovers of either kind, it is below 2n + 1 skips.
-    let failovers = view.failover_counts.get(&shard).map_or(0, |count| count.failovers);
-    let term = 2 * (failovers + 1) * TERMS_SKIPPED;
+    let term = term_without_replicas(view, shard);
     Some(Successor { node, last: Successor::EMPTY_LOG, term, lost: view.fenced_voters(place) })
+}
+
+/// Returns the successor's term if no replica can report the shard's. After n failovers of any kind, that is below
+/// 2n + 1 skips.
+fn term_without_replicas(view: &MetaView, shard: ShardId) -> u64 {
+    let failovers = view.failover_counts.get(&shard).map_or(0, |count| count.failovers);
+    2 * (failovers + 1) * TERMS_SKIPPED
 }
 
 #[cfg(test)]

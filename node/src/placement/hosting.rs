@@ -113,6 +113,25 @@ async fn reconcile(node: &ClusterMember, hosting: &Hosting, routers: &Routers, v
             remove(node, hosting, routers, view, shard).await;
         }
     }
+    for shard in node.host.backup_copies().into_iter().filter(|shard| !view.awaits_failover(*shard)) {
+        remove_unused_copy(node, routers, view, shard).await;
+    }
+}
+
+/// Removes a copy from a backup if its shard has a leader again. The copy would miss all later erasures.
+async fn remove_unused_copy(node: &ClusterMember, routers: &Routers, view: &MetaView, shard: ShardId) {
+    if leader_calls::is_member(node, &routers.directory, view, shard, node.local.id).await.is_err() {
+        return;
+    }
+    // The copy may have been offered or chosen as the successor in the meantime.
+    let is_placed = |view: &MetaView| view.place(shard).is_some_and(|place| place.has_replica(node.local.id));
+    if node.view().is_none_or(|now| now.awaits_failover(shard) || is_placed(&now)) {
+        return;
+    }
+    match node.host.remove(shard).await {
+        Ok(()) => tracing::warn!(%shard, "removed a copy from a backup, because its shard is running"),
+        Err(error) => tracing::warn!(%shard, %error, "failed to remove an unused copy from a backup; retrying"),
+    }
 }
 
 /// Bootstraps the Raft group of a forming shard, or of an initial shard that was never moved, on its first voter only.

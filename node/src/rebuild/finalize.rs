@@ -115,7 +115,8 @@ impl Rebuild {
             return Err(RebuildError::Wrong(format!("shard {shard} does not belong on this node")));
         }
         let before = view.cluster.unwrap_or_default();
-        let finalizer = Finalizer { rebuild: &self, options, entropy, before, random: entropy.next_u64() };
+        let finalizer =
+            Finalizer { rebuild: &self, options, entropy, before, level: NEWEST, random: entropy.next_u64() };
         if self.node.id == self.plan.nodes[0].id {
             finalizer.cluster(&self.store.shard(ShardId::META)?, &view)?;
         } else {
@@ -123,7 +124,7 @@ impl Rebuild {
         }
         for shard in own {
             let until_us = if given_up.contains(&shard) { Some(0) } else { options.older_shards.get(&shard).copied() };
-            finalizer.rooms(&self.store.shard(shard)?, until_us)?;
+            finalizer.rooms(&self.store.shard(shard)?, until_us, None)?;
         }
         self.store.flush()?;
         for shard in self.store.shards() {
@@ -140,6 +141,21 @@ impl Rebuild {
         put_in_place(&data.join(WORK_DIR), &data)?;
         Ok(cluster)
     }
+
+    /// Resumes the audit log and the rooms of one shard for the running cluster of `view`. The rooms report the loss
+    /// under `name`. Workers keep their cursors, as in a failover.
+    pub(super) fn resume_lost_shard(
+        &self,
+        store: &ShardStore,
+        view: &MetaView,
+        name: String,
+        options: &RestoreOptions,
+        entropy: &dyn Entropy,
+    ) -> Result<(), RebuildError> {
+        let (before, level) = (view.cluster.unwrap_or_default(), view.level());
+        let finalizer = Finalizer { rebuild: self, options, entropy, before, level, random: entropy.next_u64() };
+        finalizer.rooms(store, None, Some(name))
+    }
 }
 
 struct Finalizer<'a> {
@@ -148,6 +164,8 @@ struct Finalizer<'a> {
     entropy: &'a dyn Entropy,
     /// The cluster's id before the restore.
     before: ClusterId,
+    /// The feature level of the commands in room shards.
+    level: u64,
     /// The random number that is passed to [`resumes`].
     random: u64,
 }
@@ -209,17 +227,22 @@ impl Finalizer<'_> {
         Ok(())
     }
 
-    fn rooms(&self, store: &ShardStore, own_until_us: Option<i64>) -> Result<(), RebuildError> {
+    /// `lost` is the shard's name if it is restored by itself.
+    fn rooms(&self, store: &ShardStore, own_until_us: Option<i64>, lost: Option<String>) -> Result<(), RebuildError> {
         let mut machine = load(store, self.rebuild.cache_bytes)?;
         let (until_us, statement) = self.statement(&machine, own_until_us);
         let rows = store.rows();
         let mut actions = vec![(Action::Restore {}, Content { reason: Some(statement), ..Content::default() })];
         let resumed = resume_actions(&rows, self.options.now_us, until_us, self.random)?;
-        actions.extend(resumed.into_iter().map(|action| (action, Content::default())));
+        let is_single = lost.is_some();
+        let notice =
+            Content { lost_office: lost, lost_since: is_single.then(|| until_us.to_string()), ..Content::default() };
+        actions.extend(resumed.into_iter().map(|action| (action, notice.clone())));
         actions.append(&mut self.erasures(store.id(), &rows)?);
         // Reset workers' cursors, since their own state, such as files, is from another point in time. Backup workers
         // keep their cursors and continue to report erasures.
-        for Cursor { name, of, .. } in read::cursors(&rows)?.into_iter().filter(|cursor| !takes_backups(&cursor.name)) {
+        let is_reset = |cursor: &Cursor| !is_single && !takes_backups(&cursor.name);
+        for Cursor { name, of, .. } in read::cursors(&rows)?.into_iter().filter(is_reset) {
             actions.push((Action::EndCursor { of }, Content { name: Some(name), ..Content::default() }));
         }
         let batches = actions.chunks(MAX_BATCH_COMMANDS).map(|actions| {
@@ -230,7 +253,7 @@ impl Finalizer<'_> {
                     request,
                     actor: worker.map_or(PersonId::SYSTEM, PersonId::of_worker),
                     stamp_us: self.options.now_us,
-                    level: NEWEST,
+                    level: self.level,
                     rule: RuleId::OperatorsRestore.number(),
                     policy: 0,
                     salt,

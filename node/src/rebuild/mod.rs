@@ -25,8 +25,10 @@ mod lost_office;
 mod overlay;
 mod plan;
 mod precautions;
+mod released;
 mod remains;
 mod replay;
+mod single_shard;
 mod space;
 
 use std::fs;
@@ -46,6 +48,7 @@ pub use lost_office::{LostChange, OfficeRecovery};
 pub use plan::{GivenUp, RestorePlan};
 pub use remains::{SurvivingCopy, SurvivingData};
 pub use replay::{Replay, Rows};
+pub use single_shard::ShardRestore;
 
 use crate::config::{NodeConfig, fresh_identity};
 use crate::error::RunError;

@@ -183,7 +183,11 @@ impl SurvivingData {
     }
 }
 
-fn open(directory: &Path, cluster: Option<ClusterId>, keys: Option<Arc<Keyring>>) -> Result<Store, RebuildError> {
+pub(super) fn open(
+    directory: &Path,
+    cluster: Option<ClusterId>,
+    keys: Option<Arc<Keyring>>,
+) -> Result<Store, RebuildError> {
     let found = Preview::of(&RealDisk::new(directory))?;
     if found.is_none_or(|found| found.identity.cluster.is_none()) {
         let why = format!(

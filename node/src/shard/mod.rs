@@ -34,7 +34,7 @@ pub use error::{HostError, MembershipError, ProposeError, ReadError};
 pub use handle::ShardHandle;
 pub use host::ShardHost;
 pub use host::seams::HostSeams;
-pub(crate) use host::{disk_scrub, log_bound, resume};
+pub(crate) use host::{backup_copy, disk_scrub, log_bound, resume};
 pub(crate) use jobs::partitions;
 pub use meta::MetaShard;
 pub use office::lease::LeaseState;

@@ -3,8 +3,8 @@
 use hansard_domain::ShardId;
 use hansard_storage::LogPosition;
 
-use super::ShardHost;
 use super::takeover::last_entry;
+use super::{ShardHost, backup_copy};
 use crate::raft::blocking::blocking;
 use crate::shard::error::HostError;
 
@@ -17,6 +17,16 @@ pub(crate) struct LogEnd {
 }
 
 impl ShardHost {
+    /// Returns the shards of which this node has a backup copy that is not in use. Returns none while a replica is
+    /// being opened or removed, because looking up a removed shard would create it again.
+    pub(crate) fn backup_copies(&self) -> Vec<ShardId> {
+        let Ok(_guard) = self.changing.try_lock() else { return Vec::new() };
+        let store = &self.seams.store;
+        let is_copy =
+            |shard: &ShardId| store.shard(*shard).is_ok_and(|it| last_entry(&it).is_some_and(backup_copy::ends_at));
+        store.shards().into_iter().filter(|shard| self.hosted(*shard).is_none()).filter(is_copy).collect()
+    }
+
     /// Stops the replica of a shard that awaits its successor, and returns the end of its log, or `None` if this node
     /// has no data for the shard. The replica accepts no entries, even after a restart, until `meta` names the
     /// successor.

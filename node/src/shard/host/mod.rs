@@ -1,5 +1,6 @@
 //! The host of all replicas on this node: opens, stops and removes them.
 
+pub(crate) mod backup_copy;
 pub(crate) mod disk_scrub;
 mod fence;
 pub(crate) mod log_bound;

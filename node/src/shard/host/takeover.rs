@@ -21,6 +21,7 @@ use hansard_storage::{LogEntry, LogPosition, ShardRows, ShardStore, StoreError, 
 use openraft::storage::{RaftLogReader, RaftStateMachine};
 use tokio::sync::{oneshot, watch};
 
+use super::backup_copy;
 use super::resume::resume_actions;
 use super::seams::HostSeams;
 use crate::raft::blocking::blocking;
@@ -39,6 +40,12 @@ impl HostSeams {
             return Err(HostError::Failover { shard, why: "a surviving replica is being selected".to_owned() });
         }
         let store = blocking(|| self.store.shard(shard)).map_err(|source| HostError::Store { shard, source })?;
+        if last_entry(&store).is_some_and(backup_copy::ends_at)
+            && view.place(shard).is_none_or(|place| !place.has_replica(self.local.id))
+        {
+            let why = "this node's copy from a backup waits for `hansard cluster declare-lost`".to_owned();
+            return Err(HostError::Failover { shard, why });
+        }
         let Some(failover) = view.shard_failovers.get(&shard) else { return Ok((store, 0)) };
         let successor = &failover.successor;
         if store.log().vote().is_none_or(|vote| vote.term < successor.term) {
@@ -124,7 +131,7 @@ impl HostSeams {
             held = hold_scheduled(&rows).map_err(io::Error::other)?;
         }
         actions.extend(rooms.into_iter().map(|action| (action, loss.clone())).chain(held));
-        if failover.successor.last == Successor::EMPTY_LOG {
+        if failover.successor.last == Successor::EMPTY_LOG || backup_copy::ends_at(failover.successor.last) {
             // Without this, a later leader with an outdated view of the legal holds could erase held messages.
             let meta = self.store.shard(ShardId::META).map_err(io::Error::other)?;
             let revision = holds_revision(&meta.rows()).map_err(io::Error::other)?;
