@@ -11,7 +11,7 @@ mapfile -t files < <(git ls-files '*.py' ':!sdk/python' ':!examples')
 "$tools/ruff" check --quiet "${files[@]}"
 # The package scripts/runner is checked through scripts/suites.py, which imports it.
 mapfile -t folders < <(dirname "${files[@]}" | grep -vE '^(tests|scripts/runner)' | sort -u)
-folders+=(tests/conformance)
+folders+=(tests/conformance tests/disasters)
 for folder in "${folders[@]}"; do
     # Scripts of a folder import each other by their bare names.
     typed=()
