@@ -147,7 +147,7 @@ impl World {
         let api = format!("{}/api/chat.postMessage", bot.router.url.trim_end_matches('/'));
         let (authorization, link) = (format!("authorization: Bearer {}", bot.token), "https://pictures.example/view");
         let is_posted = |number: &u32| {
-            let body = json!({"channel": bot.room(&format!("offers-{number}"), "PRIVATE", &[]), "text": link});
+            let body = json!({"channel": self.ann.room(&format!("offers-{number}"), "PRIVATE", &[&bot]), "text": link});
             let response = post_json(&api, &[&authorization], &body.to_string()).1;
             serde_json::from_str::<Value>(&response).unwrap()["ok"] == true
         };
