@@ -179,6 +179,9 @@ pub const OLDEST_ANY_KIND_WORKER: u64 = 5;
 /// The first level at which history can be imported from other messengers.
 pub const IMPORTS: u64 = 4;
 
+/// The first level at which an imported name or topic belongs only to the author that the export names.
+pub const IMPORTED_LABELS: u64 = 5;
+
 /// The first level at which a failover or a backup can proceed without some shards, and a shard can be declared lost.
 pub const LOST_SHARDS: u64 = 5;
 

@@ -10,6 +10,8 @@ use crate::{convert, reason, v1};
 const MAX_PER_REQUEST: usize = 500;
 /// The maximum size of a conversation's id in bytes. Mattermost identifies a group DM by the names of its members.
 const MAX_CONVERSATION_BYTES: usize = 512;
+/// The maximum number of topics in one request. A Slack channel has a topic and a purpose.
+const MAX_TOPICS: usize = 2;
 
 /// A validated `ImportRoomRequest`.
 #[derive(Clone, Debug)]
@@ -19,6 +21,22 @@ pub struct Conversation {
     pub labels: Content,
     pub participants: Vec<Participant>,
     pub created_us: Option<i64>,
+    pub creator: Option<Author>,
+    /// The topic in `labels`, divided by author.
+    pub topics: Vec<Topic>,
+}
+
+#[derive(Clone, Debug)]
+pub struct Author {
+    pub person: PersonId,
+    pub source_id: String,
+}
+
+#[derive(Clone, Debug)]
+pub struct Topic {
+    pub text: String,
+    pub author: Option<Author>,
+    pub time_us: i64,
 }
 
 #[derive(Clone, Copy, Debug)]
@@ -80,7 +98,7 @@ pub fn conversation(request: &v1::ImportRoomRequest) -> Checked<Conversation> {
     };
     at_most("members", request.members.len(), MAX_PER_REQUEST)?;
     let participants: Vec<_> = request.members.iter().map(participant).collect::<Checked<_>>()?;
-    let mut labels = Content::default();
+    let (mut labels, mut creator, mut topics) = (Content::default(), None, Vec::new());
     match (visibility, participants.as_slice()) {
         (Visibility::Direct, [one, other]) if one.person != other.person => {}
         (Visibility::Direct, _) => return Err(invalid("members", "a direct message needs two different users")),
@@ -90,11 +108,29 @@ pub fn conversation(request: &v1::ImportRoomRequest) -> Checked<Conversation> {
         _ => {
             labels.name = Some(without_tokens(fields::name(&request.name)?));
             labels.topic = Some(without_tokens(fields::topic(&request.topic)?)).filter(|topic| !topic.is_empty());
+            creator = request.creator.as_ref().map(|creator| author("creator", creator)).transpose()?;
+            at_most("topics", request.topics.len(), MAX_TOPICS)?;
+            topics = request.topics.iter().filter(|it| !it.text.is_empty()).map(topic).collect::<Checked<_>>()?;
+            if topics.is_empty() {
+                topics.extend(labels.topic.clone().map(|text| Topic { text, author: None, time_us: 0 }));
+            }
         }
     }
     let created_us = request.created.as_ref().map(|created| convert::micros("created", created)).transpose();
     let created_us = created_us.map_err(|_| invalid("created", "`created` is not a valid time"))?;
-    Ok(Conversation { visibility, labels, participants, created_us })
+    Ok(Conversation { visibility, labels, participants, created_us, creator, topics })
+}
+
+fn author(name: &str, author: &v1::ImportedAuthor) -> Checked<Author> {
+    if author.source_id.is_empty() {
+        return Err(invalid(name, "an author needs a `source_id`"));
+    }
+    Ok(Author { person: fields::person(name, &author.person)?, source_id: source_id(name, &author.source_id)? })
+}
+
+fn topic(topic: &v1::ImportedTopic) -> Checked<Topic> {
+    let author = topic.author.as_ref().map(|it| author("topics.author", it)).transpose()?;
+    Ok(Topic { text: without_tokens(fields::topic(&topic.text)?), author, time_us: topic.time_us })
 }
 
 fn participant(member: &v1::ImportedMember) -> Checked<Participant> {

@@ -21,6 +21,7 @@ const KEPT_BY_DESIGN: &str = "Kept by design:
   data from an invitation, the identity provider or the directory, such as the e-mail address
   the author, room and time of each entry, memberships, sign-ins and notification preferences
   reasons and notes written as an operator, records officer, auditor or reviewer
+  imported room names and topics whose author the export did not name
   uploads that were never sent, until they expire within two days
   other users' quotes and forwards, and existing exports and backups";
 

@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, HashMap};
 
-use hansard_client::v1::{ImportRoomRequest, ImportedMember, Role, Visibility};
+use hansard_client::v1::{ImportRoomRequest, ImportedAuthor, ImportedMember, ImportedTopic, Role, Visibility};
 use hansard_domain::limits::MAX_GROUP_DM_MEMBERS;
 use hansard_import::ConversationKind;
 
@@ -57,12 +57,20 @@ pub(super) fn request(room: &Activity, accounts: &Accounts, now_us: i64) -> Impo
     // Under an information barrier, earlier entries win.
     members.sort_by_key(|member| (member.role() != Role::Unspecified, member.silent, member.role() != Role::Owner));
     let label = |text: &str| if is_dm { String::new() } else { text.trim().to_owned() };
+    let author = |id: &String| Some(ImportedAuthor { person: accounts.get(id)?.person.clone(), source_id: id.clone() });
+    let topics = conversation.topics.iter().map(|topic| ImportedTopic {
+        text: label(&topic.text),
+        author: topic.author.as_ref().and_then(author),
+        time_us: topic.time_us.unwrap_or(0),
+    });
     ImportRoomRequest {
         conversation: conversation.id.clone(),
         visibility: visibility.into(),
         group_dm,
         name: label(&conversation.name),
         topic: label(&conversation.topic),
+        topics: topics.collect(),
+        creator: conversation.creator.as_ref().and_then(author),
         members,
         created: conversation.created_us.filter(|created_us| (1..=now_us).contains(created_us)).map(survey::timestamp),
         ..ImportRoomRequest::default()
@@ -111,6 +119,8 @@ mod tests {
             kind,
             name: "name".into(),
             topic: String::new(),
+            topics: Vec::new(),
+            creator: None,
             members: ids(members),
             owners: ids(owners),
             created_us: None,

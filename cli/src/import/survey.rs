@@ -102,7 +102,7 @@ pub(super) struct Survey {
     pub(super) span_us: Option<(i64, i64)>,
     pub(super) rooms: Vec<Activity>,
     pub(super) users: Vec<User>,
-    /// The users who have written, reacted or pinned, by id.
+    /// The users who have written, reacted, pinned or created a channel, by id.
     pub(super) authors: HashMap<String, Authorship>,
     pub(super) omitted: Omitted,
 }
@@ -195,6 +195,11 @@ impl Survey {
         if room.conversation.kind == ConversationKind::Direct && !room.conversation.topic.is_empty() {
             self.omitted.add("direct_message_topics", "topics of direct messages", None);
             room.conversation.topic.clear();
+        }
+        room.authors.extend(room.conversation.topics.iter().filter_map(|topic| topic.author.clone()));
+        for user in room.authors.iter().chain(&room.conversation.creator) {
+            let unwritten = || Authorship { messages: 0, older: vec![0; cutoffs_us.len()] };
+            self.authors.entry(user.clone()).or_insert_with(unwritten);
         }
         self.rooms.push(room);
         Ok(())

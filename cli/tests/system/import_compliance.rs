@@ -6,8 +6,8 @@ use std::time::UNIX_EPOCH;
 
 use hansard_client::Client;
 use hansard_client::v1::{
-    ImportItem, ImportItemKind, ImportItemsRequest, ImportManifest, ImportRoomRequest, ImportedMember, ImportedUser,
-    Role, Visibility,
+    ImportItem, ImportItemKind, ImportItemsRequest, ImportManifest, ImportRoomRequest, ImportedAuthor, ImportedMember,
+    ImportedTopic, ImportedUser, Role, Visibility,
 };
 use serde_json::{Value, json};
 
@@ -131,6 +131,35 @@ fn check_export(cluster: &Cluster, import: &Import) {
     }
 }
 
+/// Checks that a name or topic is erased with its author's content, and with no other user's.
+async fn check_label_authors(cluster: &Cluster, import: &Import) {
+    let [creator, writer] = [client(cluster, "cleo").await.person(), client(cluster, "walt").await.person()];
+    let author = |person: &str| Some(ImportedAuthor { person: person.into(), source_id: "U3".into() });
+    let request = ImportRoomRequest {
+        import_number: import.number,
+        conversation: "C2".into(),
+        visibility: Visibility::Private.into(),
+        name: "plans".into(),
+        members: vec![ImportedMember { person: import.ann.clone(), role: Role::Owner.into(), silent: false }],
+        creator: author(&creator),
+        topics: vec![
+            ImportedTopic { text: "anonymous".into(), author: None, time_us: 0 },
+            ImportedTopic { text: "personal".into(), author: author(&writer), time_us: 0 },
+        ],
+        ..Default::default()
+    };
+    for (person, expected) in
+        [(&import.ann, [true; 3]), (&writer, [true, true, false]), (&creator, [false, true, false])]
+    {
+        // Repeating the import brings nothing back.
+        let room = import.operator.import_room(&request).await.expect("a room").room;
+        cluster.run("alice", 0, &["audit", "forget", person, "--ground", "GDPR 17"]);
+        let history = cluster.run("ann", 0, &["history", &room]);
+        assert_eq!(["plans", "anonymous", "personal"].map(|text| history.contains(text)), expected, "{history}");
+    }
+    assert!(cluster.run("ann", 0, &["history", &import.room]).contains("deals"), "the export named no creator");
+}
+
 // Promise holds-preserve: Imported messages expire, are held and are in scope by their original time. They can be erased
 // by author, and exports mark them as claims.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
@@ -165,4 +194,5 @@ async fn imported_history_is_governed_by_its_original_time_and_exported_as_a_cla
     assert_eq!(forgotten.status.code(), Some(3), "the hold is reported: {forgotten:?}");
     assert!(has("under hold") && !has("recent"));
     check_export(&cluster, &import);
+    check_label_authors(&cluster, &import).await;
 }

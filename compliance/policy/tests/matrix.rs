@@ -230,6 +230,7 @@ fn import_actions() -> Vec<(&'static str, Action, Content, Facts<'static>)> {
         ("import an edit", Action::ImportEdit { room, item }, Content::text("x")),
         ("import a reaction", Action::ImportReaction { room, item }, reaction),
         ("import a pin", Action::ImportPin { room, item }, none()),
+        ("import a topic", Action::ImportTopic { room }, Content { topic: Some("x".into()), ..none() }),
         ("import an archived state", Action::ImportArchive { room }, none()),
     ];
     let claim = Claim { source: "slack".into(), import: 1, ..Claim::default() };

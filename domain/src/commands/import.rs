@@ -3,7 +3,9 @@
 //! The commands store no deduplication rows. [`Table::Imported`] recognises an item whichever user it is mapped to, and
 //! the other commands are idempotent. A refusal leaves no trace, because its actor has not requested anything.
 
-use super::{Allowed, Done, Draft, add_entry, create_room, edit, join, pin, react, reply, review, room_settings, send};
+use super::{
+    Allowed, Done, Draft, add_entry, create_room, edit, join, pin, react, reply, review, room_settings, send, topic,
+};
 use crate::base::ids::RequestId;
 use crate::base::kind::Kind;
 use crate::base::refusal::Refusal;
@@ -58,6 +60,7 @@ impl Import<'_> {
             Action::ImportMessage { .. }
                 | Action::ImportReaction { .. }
                 | Action::ImportPin { .. }
+                | Action::ImportTopic { .. }
                 | Action::ImportArchive { .. }
         );
         if is_item && let Some(item) = self.item(stage, request)? {
@@ -75,6 +78,7 @@ impl Import<'_> {
             Action::ImportMessage { parent, .. } => self.message(stage, parent)?,
             Action::ImportEdit { item, .. } => self.edit(stage, item)?,
             Action::ImportReaction { item, .. } | Action::ImportPin { item, .. } => self.annotate(stage, item)?,
+            Action::ImportTopic { .. } => topic::apply(stage, &self.allowed, self.room),
             Action::ImportArchive { .. } => self.archive(stage),
             _ => unreachable!("{action:?} is not part of an import"),
         };
@@ -241,7 +245,11 @@ impl Import<'_> {
         self.put(stage, key, &AuthorSpan { first, last: seq });
         // Information barriers consider every user who has a membership row. A user who creates an empty room or
         // archives one has written nothing in it. In a DM, a row would reveal the room to a third author.
-        let is_author = !matches!(action, Action::ImportRoom { .. } | Action::ImportArchive { .. });
+        let is_author = match action {
+            Action::ImportRoom { .. } | Action::ImportArchive { .. } => false,
+            Action::ImportTopic { .. } => !self.claim.source_author.is_empty(),
+            _ => true,
+        };
         if is_author && stage.member(self.actor).is_none() && stage.room_mut(self.room).pair.is_none() {
             stage.put_member(self.actor, Member::without_access(seq));
         }
@@ -261,6 +269,7 @@ impl Import<'_> {
             (Action::ImportMessage { .. }, Some(target)) => Action::Reply { room, target },
             (Action::ImportEdit { .. }, Some(target)) => Action::EditMessage { room, target },
             (Action::ImportReaction { .. }, Some(target)) => Action::React { room, target },
+            (Action::ImportTopic { .. }, _) => Action::SetTopic { room },
             (action, _) => action,
         };
         review::record_result(stage, &Command { action, ..command.clone() }, outcome)

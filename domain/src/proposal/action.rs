@@ -7,8 +7,8 @@ mod takes;
 
 use self::numbers::{
     BUILD_TIME_INDEX, CLAIM_REMINDER, CLEAR_DRAFT, FOLLOW_THREAD, IMPORT_ARCHIVE, IMPORT_EDIT, IMPORT_MEMBER,
-    IMPORT_MESSAGE, IMPORT_PIN, IMPORT_REACTION, IMPORT_ROOM, MARK_MENTION_READ, MARK_REPLIES_READ, MARK_UNREAD,
-    NOTE_LEASE, REMIND, REMIND_NOW, REUSE_ROOM, SAVE, SETTLE_HOOK, UNSAVE,
+    IMPORT_MESSAGE, IMPORT_PIN, IMPORT_REACTION, IMPORT_ROOM, IMPORT_TOPIC, MARK_MENTION_READ, MARK_REPLIES_READ,
+    MARK_UNREAD, NOTE_LEASE, REMIND, REMIND_NOW, REUSE_ROOM, SAVE, SETTLE_HOOK, UNSAVE,
 };
 pub use self::numbers::{FORGET_MARKS, MARK_READ, SET_NOTIFY};
 use self::takes::{
@@ -472,6 +472,8 @@ actions! {
     ImportReaction(room) { item: RequestId, } makes nothing as IMPORT_REACTION, takes takes::IMPORTED_REACTION, since 4;
 
     ImportPin(room) { item: RequestId, } makes nothing as IMPORT_PIN, takes takes::CLAIM, since 4;
+
+    ImportTopic(room) {} makes nothing as IMPORT_TOPIC, takes takes::IMPORTED_TOPIC, since 5;
 
     ImportArchive(room) {} makes nothing as IMPORT_ARCHIVE, takes takes::CLAIM, since 4;
 }

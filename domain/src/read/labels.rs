@@ -4,6 +4,7 @@ use crate::audit_log::event::EventRow;
 use crate::base::ids::{PersonId, RoomId};
 use crate::base::kind::Kind;
 use crate::crypto::envelope::Body;
+use crate::level::IMPORTED_LABELS;
 use crate::lookup::events::event;
 use crate::model::content::Content;
 use crate::model::room::Room;
@@ -23,6 +24,15 @@ pub fn profile_owner<R: Rows>(rows: &R, room: RoomId) -> Result<Option<PersonId>
 pub(super) fn author(row: &EventRow) -> PersonId {
     let is_for_person = row.kind == Kind::LinkPreview || (row.kind.is_label() && row.actor == PersonId::SYSTEM);
     row.person.filter(|_| is_for_person).unwrap_or(row.actor)
+}
+
+/// Whether an entry has an imported name or topic whose author is unknown. The text then belongs to the import. The
+/// actor stands in for the author in barriers, holds and retention, but erasing the actor's content must not erase it.
+pub(super) fn is_unattributed(row: &EventRow) -> bool {
+    row.kind.is_label()
+        && row.is_imported()
+        && row.level >= IMPORTED_LABELS
+        && content(row).claim().is_some_and(|claim| claim.source_author.is_empty())
 }
 
 /// An entry's content, which is empty if it was erased.

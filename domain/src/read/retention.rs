@@ -199,7 +199,7 @@ pub fn erasable_by_author<R: Rows>(
     let (mut spent, mut by_request) = (0, BTreeMap::new());
     events::visit(rows, room, (after + 1, u64::MAX), false, &mut |seq, row| {
         left -= 1;
-        let theirs = labels::author(&row) == person && is_user_content(room, &row);
+        let theirs = labels::author(&row) == person && is_user_content(room, &row) && !labels::is_unattributed(&row);
         let erased_by = matches!(row.body, Body::Erased(_)).then_some(row.changed_by);
         candidates.extend(theirs.then_some((seq, span(seq, &row), erased_by, row.kind.is_written())));
         let has_budget = left > 0 && candidates.len() < MAX_ERASED / 4;

@@ -34,6 +34,7 @@ pub(super) fn check(
         _ if !room.open => Err(Refusal::RoomClosed),
         Action::BeginImport { .. } => Ok(()),
         Action::ImportMember { .. } | Action::ImportArchive { .. } if is_direct => Err(Refusal::DirectRoom),
+        Action::ImportTopic { .. } if is_direct || room.visibility == Visibility::Group => Err(Refusal::DirectRoom),
         // A group DM has no owner who could unarchive it.
         Action::ImportArchive { .. } if room.visibility == Visibility::Group => Err(Refusal::InvalidAction),
         Action::ImportArchive { .. } => unused(room),

@@ -25,5 +25,5 @@ pub use error::{Error, Problem};
 pub use export::{Export, Options};
 pub use files::{Download, Files};
 pub use model::{
-    Conversation, ConversationKind, File, ItemId, Message, Omission, Omitted, Pin, Reaction, Source, User,
+    Conversation, ConversationKind, File, ItemId, Message, Omission, Omitted, Pin, Reaction, Source, Topic, User,
 };

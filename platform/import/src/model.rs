@@ -42,6 +42,16 @@ pub enum ConversationKind {
     Direct,
 }
 
+/// The part of a channel's topic and purpose that one user wrote.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub struct Topic {
+    /// At most 1,024 bytes.
+    pub text: String,
+    pub author: Option<String>,
+    /// When it was set, in microseconds UTC.
+    pub time_us: Option<i64>,
+}
+
 /// A channel or a direct message.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Conversation {
@@ -52,6 +62,10 @@ pub struct Conversation {
     pub name: String,
     /// At most 1,024 bytes.
     pub topic: String,
+    /// The same text divided by author, with the current topic last. Empty if the messenger records no authors.
+    pub topics: Vec<Topic>,
+    /// The id of the user who created the channel, if the export has it.
+    pub creator: Option<String>,
     /// The ids of the members at the time of the export, without duplicates.
     pub members: Vec<String>,
     /// The ids of the members who created or administer the conversation.

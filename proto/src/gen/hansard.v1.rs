@@ -14367,6 +14367,12 @@ pub struct ImportRoomRequest {
     /// When the conversation was created. Absent if the export does not say.
     #[prost(message, optional, tag = "9")]
     pub created: ::core::option::Option<::prost_types::Timestamp>,
+    /// The user who created and named the conversation. Absent if the export does not say.
+    #[prost(message, optional, tag = "10")]
+    pub creator: ::core::option::Option<ImportedAuthor>,
+    /// At most 2 topics with their authors. The room shows the last. From feature level 5, they are used instead of `topic`.
+    #[prost(message, repeated, tag = "11")]
+    pub topics: ::prost::alloc::vec::Vec<ImportedTopic>,
 }
 impl ::prost::Name for ImportRoomRequest {
     const NAME: &'static str = "ImportRoomRequest";
@@ -14376,6 +14382,49 @@ impl ::prost::Name for ImportRoomRequest {
     }
     fn type_url() -> ::prost::alloc::string::String {
         "/hansard.v1.ImportRoomRequest".into()
+    }
+}
+/// The author of an imported name or topic.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct ImportedAuthor {
+    /// The id of the user to whom the author is mapped.
+    #[prost(string, tag = "1")]
+    pub person: ::prost::alloc::string::String,
+    /// The author's id in the export, 1 to 128 bytes.
+    #[prost(string, tag = "2")]
+    pub source_id: ::prost::alloc::string::String,
+}
+impl ::prost::Name for ImportedAuthor {
+    const NAME: &'static str = "ImportedAuthor";
+    const PACKAGE: &'static str = "hansard.v1";
+    fn full_name() -> ::prost::alloc::string::String {
+        "hansard.v1.ImportedAuthor".into()
+    }
+    fn type_url() -> ::prost::alloc::string::String {
+        "/hansard.v1.ImportedAuthor".into()
+    }
+}
+/// A topic of an imported room.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct ImportedTopic {
+    /// At most 1,024 bytes.
+    #[prost(string, tag = "1")]
+    pub text: ::prost::alloc::string::String,
+    /// Absent if the export does not say.
+    #[prost(message, optional, tag = "2")]
+    pub author: ::core::option::Option<ImportedAuthor>,
+    /// When the topic was set, in microseconds UTC, or 0 if the export does not say.
+    #[prost(int64, tag = "3")]
+    pub time_us: i64,
+}
+impl ::prost::Name for ImportedTopic {
+    const NAME: &'static str = "ImportedTopic";
+    const PACKAGE: &'static str = "hansard.v1";
+    fn full_name() -> ::prost::alloc::string::String {
+        "hansard.v1.ImportedTopic".into()
+    }
+    fn type_url() -> ::prost::alloc::string::String {
+        "/hansard.v1.ImportedTopic".into()
     }
 }
 /// A user or an item that was left out.

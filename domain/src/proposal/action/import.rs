@@ -16,6 +16,7 @@ impl Action {
                 | Self::ImportEdit { .. }
                 | Self::ImportReaction { .. }
                 | Self::ImportPin { .. }
+                | Self::ImportTopic { .. }
                 | Self::ImportArchive { .. }
         )
     }

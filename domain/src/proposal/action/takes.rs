@@ -55,6 +55,7 @@ pub(super) const HOOK_EVENTS: Takes = Takes::only(&[], &[Value::Sent, Value::Wit
 /// The claim of an imported entry, and its original time if that is known.
 pub(super) const CLAIM: Takes = Takes::only(&[Value::Imported], &[Value::Written]);
 const IMPORTED_NAME: Takes = Takes::only(&[Value::Imported, Value::Name], &[Value::Written, Value::Topic]);
+pub(super) const IMPORTED_TOPIC: Takes = Takes::only(&[Value::Imported, Value::Topic], &[Value::Written]);
 pub(super) const IMPORTED_MESSAGE: Takes =
     Takes::only(&[Value::Imported, Value::Written, Value::Text], &[Value::Files, Value::AlsoInRoom]);
 pub(super) const IMPORTED_EDIT: Takes = Takes::only(&[Value::Imported, Value::Written, Value::Text], &[]);

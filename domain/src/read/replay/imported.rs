@@ -45,6 +45,7 @@ pub(super) fn plan<R: Rows>(rows: &R, room: RoomId, lost: &LostEntry) -> Result<
         (Kind::Edit, Some(item)) => Action::ImportEdit { room, item },
         (Kind::Reaction, Some(item)) => Action::ImportReaction { room, item },
         (Kind::Pinned, Some(item)) => Action::ImportPin { room, item },
+        (Kind::Topic, _) => Action::ImportTopic { room },
         (Kind::Archived, _) => Action::ImportArchive { room },
         _ => return Ok(Plan::Skip("the entry that it refers to is missing".to_owned())),
     };

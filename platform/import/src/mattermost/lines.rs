@@ -205,6 +205,8 @@ impl<'a> Loader<'a> {
             kind: if team.is_some() { ConversationKind::Private } else { ConversationKind::Direct },
             name,
             topic: String::new(),
+            topics: Vec::new(),
+            creator: None,
             members,
             owners: Vec::new(),
             created_us: None,

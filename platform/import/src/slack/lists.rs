@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
 
 use hansard_slack::history;
 
-use super::records::{ConversationRecord, UserRecord, seconds_to_us, time_us};
+use super::records::{ConversationRecord, Label, UserRecord, seconds_to_us, time_us};
 use super::{Channel, Reader, References, is_day};
 use crate::container::{Container, normalise};
 use crate::error::{Error, Problem};
@@ -12,7 +12,7 @@ use crate::export::Catalogue;
 use crate::files::UPLOADS;
 use crate::json::{self, Layout};
 use crate::limits::{MAX_CONVERSATIONS, MAX_MEMBERSHIPS, MAX_NAME_BYTES, MAX_TOPIC_BYTES};
-use crate::model::{Conversation, ConversationKind, Source, User};
+use crate::model::{Conversation, ConversationKind, Source, Topic, User};
 use crate::{omission, text, users};
 
 const USER_LISTS: [&str; 2] = ["org_users.json", "users.json"];
@@ -150,17 +150,21 @@ impl Lists<'_> {
         let position = *self.positions.entry(id.clone()).or_insert(conversations.len());
         if position == conversations.len() {
             Problem::check_limit(position + 1, MAX_CONVERSATIONS, "conversations")?;
-            let labels = [record.topic, record.purpose].into_iter().filter_map(|label| label?.value);
-            let mut labels: Vec<String> = labels.filter(|label| !label.trim().is_empty()).collect();
-            labels.dedup();
+            let is_channel = kind != ConversationKind::Direct;
+            let topics = if is_channel { topics(record.topic, record.purpose) } else { Vec::new() };
+            let creator = text::id(record.creator, "creator").ok().filter(|_| is_channel);
+            for author in topics.iter().filter_map(|topic| topic.author.as_ref()).chain(&creator) {
+                self.catalogue.users.refer(author, None)?;
+            }
             conversations.push(Conversation {
                 id: id.clone(),
                 kind,
                 name: text::first_line([record.name.as_deref()], MAX_NAME_BYTES).unwrap_or_else(|| id.clone()),
-                // It is converted once all channels are known. Markup takes more space than its result.
-                topic: text::line(&labels.join(" · "), 2 * MAX_TOPIC_BYTES),
+                topic: String::new(),
+                topics,
                 members: Vec::new(),
-                owners: record.creator.into_iter().filter_map(|id| text::id(Some(id), "creator").ok()).collect(),
+                owners: creator.iter().cloned().collect(),
+                creator,
                 created_us: record.created.and_then(seconds_to_us),
                 is_archived: record.is_archived == Some(true),
             });
@@ -217,7 +221,8 @@ impl Lists<'_> {
         for (conversation, (root, is_restricted)) in conversations.iter_mut().zip(homes) {
             conversation.owners.retain(|owner| conversation.members.binary_search(owner).is_ok());
             if conversation.kind == ConversationKind::Direct {
-                (conversation.name, conversation.topic) = (users.title(&conversation.members), String::new());
+                conversation.name = users.title(&conversation.members);
+                (conversation.topics, conversation.creator) = (Vec::new(), None);
                 conversation.owners.clear();
                 continue;
             }
@@ -238,7 +243,12 @@ impl Lists<'_> {
         }
         let names = References { users, channels: &self.reader.channel_names, profiles: &HashMap::new() };
         for conversation in conversations {
-            conversation.topic = text::line(&history::plain(&conversation.topic, &names), MAX_TOPIC_BYTES);
+            for topic in &mut conversation.topics {
+                topic.text = text::line(&history::plain(&topic.text, &names), MAX_TOPIC_BYTES);
+            }
+            let mut texts: Vec<&str> = conversation.topics.iter().rev().map(|topic| topic.text.as_str()).collect();
+            texts.dedup();
+            conversation.topic = text::line(&texts.join(" · "), MAX_TOPIC_BYTES);
         }
     }
 
@@ -256,6 +266,23 @@ impl Lists<'_> {
                 self.catalogue.omitted.record(omission::UNLISTED_CONVERSATIONS, 1, Some(directory));
             }
         }
+    }
+}
+
+/// Returns a channel's purpose and then its topic. They are joined only if they have the same author.
+fn topics(topic: Option<Label>, purpose: Option<Label>) -> Vec<Topic> {
+    let read = |label: Label| {
+        // It is converted once all channels are known. Markup takes more space than its result.
+        let text = text::line(&label.value?, 2 * MAX_TOPIC_BYTES);
+        let (author, time_us) = (text::id(label.creator, "creator").ok(), label.last_set.and_then(seconds_to_us));
+        (!text.is_empty()).then_some(Topic { text, author, time_us })
+    };
+    match (topic.and_then(read), purpose.and_then(read)) {
+        (Some(topic), Some(purpose)) if topic.author == purpose.author => {
+            let text = if topic.text == purpose.text { topic.text } else { [topic.text, purpose.text].join(" · ") };
+            vec![Topic { text, author: topic.author, time_us: topic.time_us.max(purpose.time_us) }]
+        }
+        (topic, purpose) => purpose.into_iter().chain(topic).collect(),
     }
 }
 

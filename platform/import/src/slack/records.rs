@@ -65,6 +65,8 @@ pub(super) struct ConversationRecord {
 #[derive(Deserialize)]
 pub(super) struct Label {
     pub(super) value: Option<String>,
+    pub(super) creator: Option<String>,
+    pub(super) last_set: Option<Value>,
 }
 
 #[derive(Deserialize)]

@@ -1,4 +1,4 @@
-use hansard_import::{Conversation, ConversationKind, Export, Options, Source, User};
+use hansard_import::{Conversation, ConversationKind, Export, Options, Source, Topic, User};
 use serde_json::json;
 
 use crate::{Fixture, assert_has, plain};
@@ -8,7 +8,8 @@ fn channel_has_its_members_topic_and_state() {
     let channel = json!({
         "id": "G1", "name": "deals", "created": "1600000000", "creator": "U2", "is_archived": true,
         "members": ["U2", "U1", "U2", "U9"],
-        "topic": { "value": "Ask <@U1> in <#C1>" }, "purpose": { "value": "M&amp;A\nonly" },
+        "topic": { "value": "Ask <@U1> in <#C1>", "creator": "U1", "last_set": 7 },
+        "purpose": { "value": "M&amp;A\nonly" },
     });
     let contents = Fixture::slack(json!([plain(0, "See <#G1>")])).json("groups.json", json!([channel])).read();
     let expected = Conversation {
@@ -16,6 +17,11 @@ fn channel_has_its_members_topic_and_state() {
         kind: ConversationKind::Private,
         name: "deals".into(),
         topic: "Ask @Mia Roth in #launch · M&A only".into(),
+        topics: vec![
+            Topic { text: "M&A only".into(), author: None, time_us: None },
+            Topic { text: "Ask @Mia Roth in #launch".into(), author: Some("U1".into()), time_us: Some(7_000_000) },
+        ],
+        creator: Some("U2".into()),
         members: vec!["U1".into(), "U2".into(), "U9".into()],
         owners: vec!["U2".into()],
         created_us: Some(1_600_000_000_000_000),

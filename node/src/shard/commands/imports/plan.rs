@@ -128,7 +128,7 @@ impl Plan {
         Claim { source: self.import.source.clone(), import: self.import.number, ..Claim::default() }
     }
 
-    /// Adds the command that creates or marks the room.
+    /// Adds a command that creates or marks the room, or sets its topic.
     pub(super) fn create(&mut self, rows: &ShardRows, step: Step) -> Result<Result<(), Refusal>, StoreError> {
         Ok(self.authorise(rows, step)?.map(|command| self.commands.push((None, command))))
     }
@@ -187,7 +187,7 @@ impl Plan {
         }
         let writer = rules.segments_of(&[author])?[0];
         let readers = match action {
-            Action::ImportRoom { .. } => Segments::ANYBODY,
+            Action::ImportRoom { .. } | Action::ImportTopic { .. } => Segments::ANYBODY,
             _ => room_policy.member_segments(rules, rows, self.turn.epoch, self.room)?.union(writer),
         };
         Ok(screen.evaluate(&found, writer, readers).map(|found| Box::new(Review::Found(found.rules))))

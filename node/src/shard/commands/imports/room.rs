@@ -2,9 +2,10 @@
 
 use std::collections::BTreeSet;
 
+use hansard_domain::level::IMPORTED_LABELS;
 use hansard_domain::meta::identity::Attribute;
-use hansard_domain::{Action, Member, PersonId, Refusal, Role, RoomId, Visibility, read};
-use hansard_proto::import_fields::{Conversation, Participant};
+use hansard_domain::{Action, Content, Member, PersonId, Refusal, RequestId, Role, RoomId, Visibility, read};
+use hansard_proto::import_fields::{Conversation, Participant, Topic};
 use hansard_storage::{ShardRows, StoreError};
 
 use super::plan::{ApprovedImport, Plan, Step, refused};
@@ -77,16 +78,59 @@ impl Plan {
         conversation: &Conversation,
         is_in_use: bool,
     ) -> Result<Result<(), Refusal>, StoreError> {
-        let mut admissions = self.admit(rows, conversation, is_in_use)?;
-        if read::imported::room(rows, self.room)?.is_none() {
-            let first = admissions.iter().position(|(_, _, role)| role.is_some()).map(|at| admissions.remove(at));
-            let creator = first.map_or((self.import.operator, None), |(_, person, role)| (person, role));
-            if let Err(refusal) = self.add_creation(rows, conversation, creator, None)? {
+        let mut conversation = conversation.clone();
+        let is_new = read::imported::room(rows, self.room)?.is_none();
+        if is_new && self.shard.level() >= IMPORTED_LABELS {
+            conversation.labels.topic = None;
+        } else {
+            conversation.topics.clear();
+        }
+        let topic_authors = || conversation.topics.iter().filter_map(|topic| topic.author.as_ref());
+        for author in topic_authors().chain(&conversation.creator) {
+            if self.shard.people().account(author.person)?.is_none() {
+                return Ok(Err(Refusal::PersonUnknown));
+            }
+        }
+        topic_authors().for_each(|author| self.turn.policy.announce_author(author.person));
+        let mut admissions = self.admit(rows, &conversation, is_in_use)?;
+        let named = conversation.creator.as_ref().map(|creator| creator.person);
+        let mut creator = (named.unwrap_or(self.import.operator), None);
+        if is_new {
+            let is_creator = |(_, person, role): &Admission| role.is_some() && named.is_none_or(|it| it == *person);
+            if let Some((_, person, role)) = admissions.iter().position(is_creator).map(|at| admissions.remove(at)) {
+                creator = (person, role);
+            }
+            if let Err(refusal) = self.add_creation(rows, &conversation, creator, None)? {
                 return Ok(Err(refusal));
             }
         }
         for (position, person, role) in admissions {
             self.add(rows, position, self.step(person, Action::ImportMember { room: self.room, role }))?;
+        }
+        self.add_topics(rows, conversation, creator.0)
+    }
+
+    /// Gives each topic an entry of its own, so that it is held, exported and erased with its author's content.
+    fn add_topics(
+        &mut self,
+        rows: &ShardRows,
+        conversation: Conversation,
+        creator: PersonId,
+    ) -> Result<Result<(), Refusal>, StoreError> {
+        for (Topic { text, author, time_us }, number) in conversation.topics.into_iter().zip(0_u8..) {
+            let mut times = std::iter::once(time_us).chain(conversation.created_us);
+            let mut step = Step {
+                request: RequestId::from_parts(&[b"imported topic", &[number]]),
+                content: Content { topic: Some(text), ..Content::default() },
+                written_us: times.find(|time_us| (1..=self.shard.now_us()).contains(time_us)),
+                ..self.step(creator, Action::ImportTopic { room: self.room })
+            };
+            if let Some(author) = author {
+                (step.actor, step.claim.source_author) = (author.person, author.source_id);
+            }
+            if let Err(refusal) = self.create(rows, step)? {
+                return Ok(Err(refusal));
+            }
         }
         Ok(Ok(()))
     }
@@ -100,7 +144,8 @@ impl Plan {
     ) -> Result<Result<(), Refusal>, StoreError> {
         let action = Action::ImportRoom { room: self.room, visibility: conversation.visibility, peer, role };
         let written_us = conversation.created_us.filter(|time_us| (1..=self.shard.now_us()).contains(time_us));
-        let step = Step { content: conversation.labels.clone(), written_us, ..self.step(creator, action) };
+        let mut step = Step { content: conversation.labels.clone(), written_us, ..self.step(creator, action) };
+        step.claim.source_author = conversation.creator.as_ref().map(|it| it.source_id.clone()).unwrap_or_default();
         let created = self.create(rows, step)?;
         // A DM that already exists is only marked.
         if read::room_state(rows, self.room)?.is_none() {
