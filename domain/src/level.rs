@@ -182,6 +182,9 @@ pub const IMPORTS: u64 = 4;
 /// The first level at which an imported name or topic belongs only to the author that the export names.
 pub const IMPORTED_LABELS: u64 = 5;
 
+/// The first level at which the audit log records a webhook's full URL, and indexes its deliveries by message.
+pub const HOOK_AUDIT: u64 = 5;
+
 /// The first level at which a failover or a backup can proceed without some shards, and a shard can be declared lost.
 pub const LOST_SHARDS: u64 = 5;
 

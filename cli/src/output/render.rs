@@ -258,7 +258,7 @@ fn describe_verdict(event: &Event) -> String {
 }
 
 fn describe_new_hook(event: &Event, bot: &str) -> String {
-    let host = &event.hook_host;
+    let host = if event.hook_url.is_empty() { &event.hook_host } else { &event.hook_url };
     match event.hook_kind() {
         HookKind::Incoming => format!("added an incoming webhook, which posts as {bot}"),
         HookKind::Outgoing => format!("added an outgoing webhook: {bot} sends this room's messages to {host}"),

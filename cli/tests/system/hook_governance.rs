@@ -219,13 +219,24 @@ impl World {
         assert_eq!(post(&free, "a webhook does not expire"), 200);
     }
 
-    /// Fails if `found` contains a webhook's secret as it is, in hexadecimal, or in Base64 at any offset.
+    /// Only auditors may see the target's path.
     fn assert_no_secret(&self, place: &str, found: &str) {
+        assert!(!found.contains(PATH_SECRET), "{place} contains the target's path");
+        Self::assert_absent(place, found, &[PATH_SECRET.into()]);
+        self.assert_no_key(place, found);
+    }
+
+    fn assert_no_key(&self, place: &str, found: &str) {
         let incoming = HEXLOWER.decode(&self.incoming.url.as_bytes()[self.incoming.url.len() - 64..]).unwrap();
-        let mut forms = vec![PATH_SECRET.to_owned()];
-        for secret in [incoming, signing_key(&self.outgoing), PATH_SECRET.as_bytes().to_vec()] {
+        Self::assert_absent(place, found, &[incoming, signing_key(&self.outgoing)]);
+    }
+
+    /// Fails if `found` contains a secret as a list of numbers, in hexadecimal, or in Base64 at any offset.
+    fn assert_absent(place: &str, found: &str, secrets: &[Vec<u8>]) {
+        let mut forms = Vec::new();
+        for secret in secrets {
             let numbers = format!("{secret:?}");
-            forms.extend([HEXLOWER.encode(&secret), numbers.trim_matches(['[', ']']).to_owned()]);
+            forms.extend([HEXLOWER.encode(secret), numbers.trim_matches(['[', ']']).to_owned()]);
             forms.extend((0..3).map(|offset| BASE64.encode(&secret[offset..offset + 24])));
         }
         for form in forms {
@@ -245,11 +256,12 @@ impl World {
         };
         let host = self.receiver.address.to_string();
         find("message", &["the disk is full", &self.incoming.id]);
-        find("hook_added", &[&self.outgoing.id, &host]);
+        let added = find("hook_added", &[&self.outgoing.id, &host, PATH_SECRET]);
+        assert!(entries.iter().all(|entry| entry == added || !entry.to_string().contains(PATH_SECRET)));
         find("hook_sent", &[&self.outgoing.id, &host, &format!("\"withheld\":\"{withheld}\"")]);
         let everything = contents(folder);
         assert!(!everything.contains("to be erased") && !everything.contains("to expire"));
-        self.assert_no_secret("the export", &everything);
+        self.assert_no_key("the export", &everything);
     }
 
     /// Takes a backup while the outgoing webhook has one undelivered message. Returns the webhook's cursor.

@@ -59,8 +59,8 @@ impl Masks {
     pub fn apply(&self, entry: &RecordEntry) -> Option<MaskedContent> {
         let passages = self.0.get(&message_of(&entry.header)?)?;
         let (mut content, mut grounds) = (content_of(entry)?, BTreeSet::new());
-        let Content { text, name, topic, reason, reaction, host, previews, .. } = &mut content;
-        for text in [text, name, topic, reason, reaction, host, previews].into_iter().flatten() {
+        let Content { text, name, topic, reason, reaction, host, url, previews, .. } = &mut content;
+        for text in [text, name, topic, reason, reaction, host, url, previews].into_iter().flatten() {
             *text = mask_text(text, passages, &mut grounds);
         }
         let mut files = content.attached();

@@ -13,6 +13,7 @@ use crate::base::kind::Kind;
 use crate::base::refusal::Refusal;
 use crate::crypto::envelope::{Envelope, Salt};
 use crate::dedup::{Fingerprint, compared_content};
+use crate::level::HOOK_AUDIT;
 use crate::model::content::Content;
 use crate::model::hook::{Hook, HookSecret, NewHook, logged_content};
 use crate::model::row::Row;
@@ -43,7 +44,7 @@ pub(super) fn add(
     // The entry and the deduplication row cover different bytes and are erased separately, so each has its own salt.
     let salt_for = |purpose: &str| Salt(command.salt.commit(purpose.as_bytes()).0);
     let (entry_salt, retry_salt) = (salt_for("hansard hook entry"), salt_for("hansard hook retry"));
-    let logged = logged_content(&content);
+    let logged = logged_content(&content, command.level >= HOOK_AUDIT);
     let commitment = entry_salt.commit(&logged);
     let body = (entry_salt, Envelope::clear(logged), commitment);
     let (seq, time_us) = add_entry_with(stage, allowed, Kind::HookAdded, room, about(id), body);

@@ -196,7 +196,7 @@ values! {
     picture: Picture = 31, MAX_PICTURE_HEX_BYTES bytes, Filled, since 4;
     /// The kind of a new webhook: `incoming`, `outgoing` or `command`.
     hook: Hook = 32, MAX_HOOK_KIND_BYTES bytes, Filled, since 4;
-    /// A new webhook's URL. It occurs only in commands: the entry has `host` instead.
+    /// A new webhook's URL. Entries have it from feature level 5, but members see only `host`.
     url: Url = 33, MAX_HOOK_URL_BYTES bytes, Filled, since 4;
     /// The host that receives a webhook's events, with the port unless it is the default.
     host: Host = 34, MAX_HOOK_HOST_BYTES bytes, Filled, since 4;
@@ -345,7 +345,7 @@ impl Content {
 
     /// Returns the free-text values, which a user typed and others read.
     pub fn typed(&self) -> impl Iterator<Item = &str> {
-        [&self.text, &self.name, &self.topic, &self.reason, &self.reaction, &self.host, &self.previews]
+        [&self.text, &self.name, &self.topic, &self.reason, &self.reaction, &self.host, &self.url, &self.previews]
             .into_iter()
             .flatten()
             .map(String::as_str)

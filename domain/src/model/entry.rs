@@ -40,8 +40,11 @@ impl Entry {
     }
 
     /// Returns the form that may be sent to the room's followers. A concealed entry keeps only its position, so that no
-    /// router of any release can reveal more.
+    /// router of any release can reveal more. A webhook's URL is removed for the same reason.
     pub(crate) fn for_members(self) -> Self {
+        if self.kind == Kind::HookAdded {
+            return self.without_url();
+        }
         if !self.kind.is_concealed() {
             return self;
         }
@@ -53,6 +56,12 @@ impl Entry {
             content: Bytes::new(),
             ..self
         }
+    }
+
+    #[cold]
+    fn without_url(self) -> Self {
+        let content = Content { url: None, ..Content::decode(&self.content).unwrap_or_default() };
+        Self { content: content.encode(), ..self }
     }
 }
 

@@ -69,7 +69,7 @@ impl AddedEntry {
             target: self.target,
             role: self.role,
             visibility: self.visibility.map(Visibility::for_clients),
-            content: if self.kind == Kind::HookAdded { logged_content(&content.open()) } else { content.open() },
+            content: if self.kind == Kind::HookAdded { logged_content(&content.open(), false) } else { content.open() },
             changed_by: 0,
             files: FileStates::default(),
         };

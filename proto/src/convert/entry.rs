@@ -175,6 +175,7 @@ fn with_content(mut event: v1::Event, content: &[u8], files: FileStates) -> Resu
         Some(kind) => (event.hook_kind, event.hook_command) = (kind.number().into(), content.name.unwrap_or_default()),
         None => event.name = content.name.unwrap_or_default(),
     }
+    event.hook_url = content.url.unwrap_or_default();
     event.hook_host = content.host.unwrap_or_default();
     event.topic = content.topic.unwrap_or_default();
     event.reason = content.reason.unwrap_or_default();

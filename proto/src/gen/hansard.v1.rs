@@ -155,6 +155,9 @@ pub struct Event {
     /// hook_added, for an outgoing webhook or a slash command: the host that receives the room's messages.
     #[prost(string, tag = "62")]
     pub hook_host: ::prost::alloc::string::String,
+    /// hook_added, for auditors only: the full URL, which may contain a secret. Empty before feature level 5.
+    #[prost(string, tag = "73")]
+    pub hook_url: ::prost::alloc::string::String,
     /// message, scheduled: true if this reply is shown in the room as well as in its thread. Edits do not change it.
     #[prost(bool, tag = "63")]
     pub also_in_room: bool,

@@ -217,7 +217,8 @@ fn event_note(entry: &Entry, people: &People) -> String {
         "posting_restricted" => "[restricted posting to owners]".to_owned(),
         "posting_opened" => "[allowed all members to post]".to_owned(),
         "call_joined" => format!("[joined the call in message {target}]"),
-        "hook_added" => match (entry.text("hook"), entry.text("host")) {
+        "hook_added" => match (entry.text("hook"), entry.content.get("url").map_or(entry.text("host"), String::as_str))
+        {
             ("command", host) => {
                 format!("[added the slash command /{}, which {} sends to {host}]", entry.text("name"), affected())
             }

@@ -130,6 +130,7 @@ fn every_typed_field_can_be_masked() {
         (Kind::Reaction, "reaction"),
         (Kind::ReactionEnded, "reaction"),
         (Kind::LinkPreview, "previews"),
+        (Kind::HookAdded, "url"),
         (Kind::Removed, "reason"),
         (Kind::Erased, "reason"),
         (Kind::Closed, "reason"),

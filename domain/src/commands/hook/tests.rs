@@ -158,6 +158,27 @@ fn secret_and_url_are_stored_only_in_the_webhook_row() {
     world.reload();
 }
 
+// Promise secrets-stay-secret.
+#[test]
+fn recorded_url_is_hidden_from_members_and_can_be_held_and_erased() {
+    use crate::level::HOOK_AUDIT;
+    use crate::meta::compliance::audit::ResolvedExtent;
+    use crate::read::audit::written;
+    use crate::read::retention::{self, MinRetentionState};
+
+    let (mut world, (action, content)) = (World::with_bot(), adding(BOT, HookKind::Outgoing));
+    assert_eq!(world.run_at(HOOK_AUDIT, ANN, action, &content), Ok(4));
+    let (entry, url) = (world.entry(BOB, 4), |bytes: &[u8]| Content::decode(bytes).unwrap().url);
+    assert_eq!((url(&entry.content), world.events.last().map(|event| &event.entry)), (None, Some(&entry)));
+    let extents = [ResolvedExtent { words: vec!["s3cret".into()], until_us: i64::MAX, ..ResolvedExtent::default() }];
+    assert_eq!(url(&written(&world.rows, ROOM, &extents, &[4]).unwrap()[0].0.content), content.url);
+    let Ok(found) = retention::erasable(&world.rows, ROOM, &extents, |_, _| MinRetentionState::Ended, &[4]);
+    assert_eq!(found.held, [4]);
+    let gone = Content { gone: Some("4".into()), reason: Some("GDPR 17".into()), ..Content::default() };
+    assert_eq!(world.run_at(HOOK_AUDIT, ANN, Action::Erase { room: ROOM, holds: 0, changed: 9 }, &gone), Ok(5));
+    assert!(world.tables_with(b"s3cret").is_empty());
+}
+
 // Promise retries-are-safe.
 #[test]
 fn retry_must_repeat_the_secret_and_the_url() {

@@ -63,12 +63,12 @@ impl NewHook {
     }
 }
 
-/// Converts the content of a command that adds a webhook into that of its entry. Many URLs contain a secret, so the
-/// entry has only the host.
-pub(crate) fn logged_content(command: &[u8]) -> Bytes {
+/// Converts the content of a command that adds a webhook into that of its entry. Many URLs contain a secret, so only
+/// auditors may get the form `with_url`.
+pub(crate) fn logged_content(command: &[u8], with_url: bool) -> Bytes {
     let Content { hook, name, url, .. } = Content::decode(command).unwrap_or_default();
-    let host = url.and_then(|url| url.parse::<HookUrl>().ok()).map(|url| url.authority());
-    Content { hook, name, host, ..Content::default() }.encode()
+    let host = url.as_ref().and_then(|url| url.parse::<HookUrl>().ok()).map(|url| url.authority());
+    Content { hook, name, host, url: url.filter(|_| with_url), ..Content::default() }.encode()
 }
 
 /// Whether a word can name a slash command.
