@@ -185,6 +185,9 @@ pub const IMPORTED_LABELS: u64 = 5;
 /// The first level at which the audit log records a webhook's full URL, and indexes its deliveries by message.
 pub const HOOK_AUDIT: u64 = 5;
 
+/// The first level at which the fetch for a link preview is recorded before it starts.
+pub const RECORDED_FETCHES: u64 = 5;
+
 /// The first level at which a failover or a backup can proceed without some shards, and a shard can be declared lost.
 pub const LOST_SHARDS: u64 = 5;
 

@@ -133,6 +133,10 @@ impl World {
             let has_words = |entry: &Value| entry["kind"] == "link_preview" && entry.to_string().contains(words);
             assert!(entries.iter().any(has_words), "the export has no preview with {words:?}");
         }
+        for result in entries.iter().filter(|entry| entry["kind"] == "link_preview") {
+            let mut earlier = entries.iter().take_while(|entry| *entry != result);
+            assert!(earlier.any(|entry| entry["kind"] == "links_sent" && entry["target_seq"] == result["target_seq"]));
+        }
         let everything = contents(folder);
         assert!(everything.contains("fetched the links of message") && !everything.contains("Page erased"));
     }

@@ -114,6 +114,7 @@ pub fn check(level: u64, actor: PersonId, action: &Action, content: &Content) ->
             | Action::EraseEntry { .. }
             | Action::JudgeFile { .. }
             | Action::RecordPreviews { .. }
+            | Action::SendLinks { .. }
             | Action::Review { .. }
             | Action::ReleaseFile { .. }
             | Action::CreateBranch { .. }

@@ -192,6 +192,12 @@ fn actions() -> Vec<(&'static str, Action, Content, Facts<'static>)> {
         ("resume a webhook", Action::ResumeHook { room: ROOM, person: OTHER, skip: false }, none(), nothing),
         ("revoke a webhook", Action::RevokeHook { room: ROOM, person: OTHER }, none(), nothing),
         ("record link previews", Action::RecordPreviews { room: ROOM, target: 5, version: 5 }, none(), target(ACTOR)),
+        (
+            "send links",
+            Action::SendLinks { room: ROOM, target: 5, version: 5, policy: 0 },
+            Content { sent: Some("1".into()), ..none() },
+            target(ACTOR),
+        ),
         ("remove own link previews", Action::RemovePreviews { room: ROOM, target: 5 }, none(), target(ACTOR)),
         ("remove another's link previews", Action::RemovePreviews { room: ROOM, target: 5 }, none(), target(OTHER)),
         (

@@ -314,6 +314,8 @@ kinds! {
     HookRemoved = 243, "hook_removed";
     /// Events of a room were released for delivery to a webhook's receiver, or were withheld from it.
     HookSent = 244, "hook_sent";
+    /// Links in the target, a message or an edit, were released to be fetched. The entry's user is their author.
+    LinksSent = 235, "links_sent";
     /// The pages that a message links to were fetched. The entry's user is the message's author.
     LinkPreview = 248, "link_preview";
     /// The author removed a message's link previews.

@@ -1,6 +1,6 @@
 //! Records the previews of a message's links, or removes them permanently.
 
-use super::{Allowed, Done, Draft, add_entry};
+use super::{Allowed, Done, Draft, add_entry, add_extra_entry};
 use crate::base::kind::Kind;
 use crate::base::refusal::Refusal;
 use crate::model::content::Content;
@@ -11,6 +11,32 @@ use crate::stage::{RoomAt, Stage};
 use crate::store::dyn_rows::ReadFailed;
 use crate::store::keys;
 use crate::store::rows::Table;
+
+/// Records that links of a message are about to leave the cluster. The entry cannot be erased, so it has only their
+/// positions. If they must no longer be fetched, the outcome has seq 0.
+pub(super) fn send(
+    stage: &mut Stage<'_>,
+    allowed: &Allowed<'_>,
+    room: RoomAt,
+    (target, version): (u64, u64),
+    policy: u64,
+) -> Result<Done, ReadFailed> {
+    let message = stage.event(room, target)?.expect("authorisation found the target");
+    let is_current = !message.state.is_hidden() && version == target.max(message.changed_by);
+    if !is_current
+        || !is_open(stage, room)
+        || policy < stage.warm.policy
+        || !load(stage, room, target)?.accepts(version)
+    {
+        return Ok(Done::Already(allowed.committed(0, false)));
+    }
+    let content = Content::decode(&allowed.command.content.open()).unwrap_or_default();
+    add_extra_entry(stage, allowed.command, Kind::LinksSent, &content, |header| {
+        (header.rule, header.epoch) = (allowed.rule, Some(policy));
+        (header.room, header.person, header.target) = (Some(room.id()), Some(message.actor), Some(version));
+    });
+    Ok(Done::Already(allowed.committed(version, false)))
+}
 
 /// Adds the previews for one version of a message. Previews that are repeated or no longer wanted add no entry.
 pub(super) fn add(
@@ -27,8 +53,7 @@ pub(super) fn add(
         return Ok(Done::Refused(Refusal::InvalidContent));
     }
     let mut row = load(stage, room, target)?;
-    let is_open = stage.room(room).is_some_and(|room| room.open && !room.closed);
-    if !is_open || message.state.is_hidden() || !row.accepts(version) {
+    if !is_open(stage, room) || message.state.is_hidden() || !row.accepts(version) {
         return Ok(Done::Already(allowed.committed(0, false)));
     }
     let draft = Draft { person: Some(message.actor), target: Some(target), ..Draft::default() };
@@ -64,6 +89,10 @@ pub(super) fn forget(stage: &mut Stage<'_>, room: RoomAt, message: u64) -> Resul
         save(stage, room, message, None);
     }
     Ok(row.entries)
+}
+
+fn is_open(stage: &Stage<'_>, room: RoomAt) -> bool {
+    stage.room(room).is_some_and(|room| room.open && !room.closed)
 }
 
 fn head(stage: &Stage<'_>, room: RoomAt) -> u64 {

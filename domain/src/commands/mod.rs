@@ -189,6 +189,9 @@ pub(crate) fn apply(stage: &mut Stage<'_>, allowed: &Allowed<'_>, loaded: Option
             erase::apply(stage, allowed, room, (holds, changed))
         }
         (Action::JudgeFile { target, .. }, _) => file_verdict::apply(stage, allowed, room, target),
+        (Action::SendLinks { target, version, policy, .. }, _) => {
+            link_preview::send(stage, allowed, room, (target, version), policy)
+        }
         (Action::RecordPreviews { target, version, .. }, _) => link_preview::add(stage, allowed, room, target, version),
         (Action::RemovePreviews { target, .. }, _) => link_preview::remove(stage, allowed, room, target),
         (Action::Review { item, rejected, .. }, _) => review::decide(stage, allowed, item, rejected),

@@ -200,7 +200,7 @@ values! {
     url: Url = 33, MAX_HOOK_URL_BYTES bytes, Filled, since 4;
     /// The host that receives a webhook's events, with the port unless it is the default.
     host: Host = 34, MAX_HOOK_HOST_BYTES bytes, Filled, since 4;
-    /// The seqs of the events that are released to a webhook's receiver.
+    /// The seqs of the events that are released to a webhook's receiver, or the positions of released links.
     sent: Sent = 35, MAX_ERASED_BYTES bytes, Seqs, since 4;
     /// The seqs of the events that the policy withholds from a webhook's receiver.
     withheld: Withheld = 36, MAX_ERASED_BYTES bytes, Seqs, since 4;

@@ -341,6 +341,9 @@ actions! {
     /// Records a virus scanner's verdict on a message's file. The worker is the actor.
     JudgeFile(room) { target: u64, } makes FileJudged, takes VERDICT, since 2;
 
+    /// Records that links are about to be fetched. `policy` is the version that allowed them.
+    SendLinks(room) { target: u64, version: u64, policy: u64, } makes LinksSent, takes takes::LINKS, since 5;
+
     /// Records the previews of a message's links. `version` is the seq of the message or edit that had the links.
     RecordPreviews(room) { target: u64, version: u64, } makes LinkPreview, takes takes::PREVIEWS, since 4;
 

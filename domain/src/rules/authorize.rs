@@ -117,11 +117,15 @@ pub fn authorize(actor: PersonId, action: &Action, facts: &Facts<'_>) -> Result<
             },
             (Some(_), _) => Err(Refusal::TargetUnknown),
         },
-        Action::RecordPreviews { .. } if actor != PersonId::SYSTEM => Err(Refusal::NotAllowed),
-        Action::RecordPreviews { .. } if facts.target.is_some_and(|it| it.kind.is_message()) => {
+        Action::RecordPreviews { .. } | Action::SendLinks { .. } if actor != PersonId::SYSTEM => {
+            Err(Refusal::NotAllowed)
+        }
+        Action::RecordPreviews { .. } | Action::SendLinks { .. }
+            if facts.target.is_some_and(|it| it.kind.is_message()) =>
+        {
             Ok(RuleId::WorkersPreviewLinks)
         }
-        Action::RecordPreviews { .. } => Err(Refusal::TargetUnknown),
+        Action::RecordPreviews { .. } | Action::SendLinks { .. } => Err(Refusal::TargetUnknown),
         Action::Review { .. } => Ok(RuleId::ReviewersDecide),
         // Only the restore procedure issues these, while the cluster is down.
         Action::Restore {} | Action::Resume { .. } if actor != PersonId::SYSTEM => Err(Refusal::NotAllowed),

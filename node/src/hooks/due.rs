@@ -1,12 +1,12 @@
 //! Finds the webhooks of a shard that have events to deliver, and the links that need previews. Nothing here is
-//! confirmed by a quorum: a claim checks everything again, and links come from committed entries.
+//! confirmed by a quorum: a claim checks everything again, and so does the record of a fetch.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
 
 use hansard_domain::hook::{Hook, HookKind};
 use hansard_domain::limits::MAX_HOOK_SCAN;
-use hansard_domain::{PersonId, RoomId, read};
+use hansard_domain::{Action, Content, PersonId, RoomId, read};
 use hansard_proto::{cluster::v1 as wire, convert::bytes, v1::HookState};
 use hansard_storage::{ShardRows, StoreError};
 use tokio::time::Instant;
@@ -30,6 +30,8 @@ pub(crate) type HookKey = (RoomId, PersonId);
 #[derive(Default)]
 struct Survey {
     response: wire::ListDueHooksResponse,
+    /// The commands that record the fetches in the response.
+    fetches: Vec<(Action, Content)>,
     /// The earliest time at which the result may change without a new entry.
     changes_us: Option<i64>,
 }
@@ -146,13 +148,16 @@ async fn survey(
             }
             let next = hooks.last().filter(|_| hooks.len() == CHUNK).map(|last| (last.room, last.id));
             let lists_links = next.is_none() && max_links > 0 && !access.is_confined(handle.id());
-            if lists_links && handle.take_due_links(rows, max_links.min(MAX_LISTED), &mut survey.response)? {
+            if lists_links
+                && handle.take_due_links(rows, max_links.min(MAX_LISTED), &mut survey.response, &mut survey.fetches)?
+            {
                 survey.repeat_at(access.now_us);
             }
             Ok((survey, next))
         };
         (survey, after) = shard.read_applied(examine).await?;
         if after.is_none() {
+            shard.release_links(&mut survey.response.links, std::mem::take(&mut survey.fetches)).await;
             return Ok(survey);
         }
     }

@@ -120,6 +120,24 @@ fn only_the_author_removes_previews_and_they_stay_removed() {
     assert_eq!((due(&world, 0), record(&mut world, version, "https://b.example", "B")), (vec![], Ok(0)));
 }
 
+#[test]
+fn links_are_released_only_with_an_entry_and_while_they_are_wanted() {
+    let mut world = World::with_bob(Role::Member);
+    assert_eq!(world.say(BOB, URL), Ok(3));
+    let send = |world: &mut World, version| {
+        let (action, before) =
+            (Action::SendLinks { room: ROOM, target: 3, version, policy: 0 }, world.shard.record_size());
+        let seq = world.run_at(5, PersonId::SYSTEM, action, &Content { sent: Some("1".into()), ..Content::default() });
+        (seq, world.shard.record_size() - before)
+    };
+    assert_eq!(send(&mut world, 3), (Ok(3), 1));
+    assert_eq!(edit(&mut world, "https://b.example"), 4);
+    assert_eq!([send(&mut world, 3), send(&mut world, 4)], [(Ok(0), 0), (Ok(4), 1)]);
+    assert_eq!(world.act(BOB, REMOVE), Ok(5));
+    assert_eq!(send(&mut world, 4), (Ok(0), 0));
+    world.reload();
+}
+
 // Promise members-only.
 #[test]
 fn preview_is_hidden_from_users_who_cannot_read_its_message() {

@@ -37,6 +37,7 @@ pub(super) const EXPIRED: Takes = Takes::only(&[Value::Gone], &[Value::Through])
 /// The review queue numbers of held texts to erase, and an optional legal reason.
 pub(super) const UNPOSTED: Takes = Takes::only(&[Value::Gone], &[Value::Reason]);
 pub(super) const VERDICT: Takes = Takes::only(&[Value::Verdict], &[]);
+pub(super) const LINKS: Takes = Takes::only(&[Value::Sent], &[]);
 pub(super) const PREVIEWS: Takes = Takes::only(&[Value::Previews], &[]);
 pub(super) const MAYBE_REASON: Takes = Takes::only(&[], &[Value::Reason]);
 pub(super) const NAME_AND_ORIGIN: Takes = Takes::only(&[Value::Name, Value::Origin], &[]);

@@ -2,12 +2,14 @@
 
 use std::sync::atomic::Ordering;
 
-use hansard_domain::level::LINK_PREVIEWS;
+use futures_util::future::join_all;
+use hansard_domain::content::seqs_text;
+use hansard_domain::level::{LINK_PREVIEWS, RECORDED_FETCHES};
 use hansard_domain::limits::MAX_LINK_PREVIEWS;
 use hansard_domain::link_preview::{LinkPreview, link_target};
 use hansard_domain::meta::compliance::policy::{ContentAction, HookTarget, Policy, PolicySpec, Segments, Zone};
 use hansard_domain::read::link_preview::{self, NewLinks};
-use hansard_domain::{Action, Content, RoomId, RuleId, read};
+use hansard_domain::{Action, Content, Outcome, RoomId, RuleId, read};
 use hansard_policy::rules::Outbound;
 use hansard_proto::{cluster::v1 as wire, convert::bytes};
 use hansard_storage::{ShardRows, StoreError};
@@ -22,12 +24,14 @@ const MAX_LAG: u64 = 10_000;
 
 impl ShardHandle {
     /// Adds up to `limit` new messages with allowed links to a response. Each is listed only once, so previews are lost
-    /// if the worker fails. Returns whether more entries remain to be examined.
+    /// if the worker fails. Returns whether more entries remain to be examined. `records` gets a command for each
+    /// message, which [`Self::release_links`] must commit before the response is sent.
     pub(crate) fn take_due_links(
         &self,
         rows: &ShardRows,
         limit: usize,
         response: &mut wire::ListDueHooksResponse,
+        records: &mut Vec<(Action, Content)>,
     ) -> Result<bool, StoreError> {
         let (position, size, version) = (&self.hook_marks.next_link, read::record_size(rows)?, self.rules.version());
         let policy = self.rules.policy().filter(|policy| !policy.spec().preview_hosts.is_empty());
@@ -51,7 +55,12 @@ impl ShardHandle {
         for links in found {
             let urls = self.allowed_links(rows, &policy, &links)?;
             if urls.iter().any(|url| !links.fetched.contains(url)) {
-                due.push(wire::DueLinks { room: bytes(links.room), seq: links.seq, version: links.version, urls });
+                let positions = links.urls.iter().zip(1..).filter(|(url, _)| urls.contains(url)).map(|(_, at)| at);
+                let content = Content { sent: Some(seqs_text(&Vec::from_iter(positions))), ..Content::default() };
+                let action =
+                    Action::SendLinks { room: links.room, target: links.seq, version: links.version, policy: version };
+                let listed = wire::DueLinks { room: bytes(links.room), seq: links.seq, version: links.version, urls };
+                due.push((listed, (action, content)));
             }
         }
         // The policy may have changed meanwhile, or another worker's call may have taken the same entries.
@@ -63,9 +72,22 @@ impl ShardHandle {
         if !due.is_empty() {
             let hosts = PolicySpec { preview_hosts: policy.spec().preview_hosts.clone(), ..PolicySpec::default() };
             response.link_policy = Policy::new(hosts).unwrap_or_default().encode().into();
-            response.links = due;
+            (response.links, *records) = due.into_iter().unzip();
         }
         Ok(next < size)
+    }
+
+    /// Records the fetches that [`Self::take_due_links`] has listed, and removes those that were not recorded.
+    pub(crate) async fn release_links(&self, links: &mut Vec<wire::DueLinks>, records: Vec<(Action, Content)>) {
+        if self.level() < RECORDED_FETCHES {
+            return;
+        }
+        let mut proposals = Vec::new();
+        for (action, content) in records {
+            proposals.push(self.put_system(self.system_command(action, &content, RuleId::WorkersPreviewLinks)));
+        }
+        let mut outcomes = join_all(proposals).await.into_iter();
+        links.retain(|_| matches!(outcomes.next(), Some(Ok(Outcome::Committed { seq: 1.., .. }))));
     }
 
     /// Returns the first links of a message that may be fetched. A link leaves the company like a message to an
