@@ -11,8 +11,9 @@ use hansard_client::v1::{Role, SetProfileRequest, Visibility};
 use serde_json::json;
 
 use crate::audit::run_and_approve;
+use crate::caller::Caller;
 use crate::evidence::read_with_python;
-use crate::harness::{Browser, eventually, hansard, request_id, shared};
+use crate::harness::{Browser, Cluster, eventually, hansard, request_id, shared};
 use crate::traffic::client;
 
 fn output_text(output: &Output) -> String {
@@ -34,6 +35,26 @@ fn all_text(folder: &Path) -> String {
         text += &file;
     }
     text
+}
+
+/// Exports one message as a collection, checks it with both verifiers, and returns all its text.
+pub(crate) fn export_one(cluster: &Cluster, (room, seq): (&str, &str), masks: &str) -> String {
+    let (dir, case) = (tempfile::tempdir().unwrap(), request_id());
+    let [table, folder] = ["masks.csv", "export"].map(|name| dir.path().join(name).display().to_string());
+    fs::write(&table, format!("room,seq,person,ground\n{masks}")).unwrap();
+    Caller::new(cluster, "auditor");
+    cluster.run("alice", 0, &["audit", "case", "open", &case, "A claim"]);
+    run_and_approve(cluster, &["audit", "scope", "give", "auditor", "--case", &case, "--room", room]);
+    cluster.run("auditor", 0, &["audit", "collection", "make", "One", "--case", &case]);
+    let run = |args: &[&str]| cluster.run("auditor", 0, &[args, &["--case", &case, "--reason", "production"]].concat());
+    run(&["audit", "collection", "add", "One", room, seq]);
+    let export = ["audit", "export", "--collection", "One", "--folder", &folder, "--mask", &table];
+    run(&[&export[..], &["--format", "eml,html,rsmf", "--numbers", "ACME"]].concat());
+    for verified in [hansard().args(["audit", "verify", &folder]).output().unwrap(), read_with_python(folder.as_ref())]
+    {
+        assert!(verified.status.success(), "{}", output_text(&verified));
+    }
+    all_text(folder.as_ref())
 }
 
 // Promise exports-are-complete: Masked content appears in no format of a collection's export, and each verifier reports

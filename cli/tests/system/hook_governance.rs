@@ -13,6 +13,7 @@ use crate::{
     audit::run_and_approve,
     backup,
     caller::{Caller, text},
+    collection_export::export_one,
     harness::{Cluster, Delivery, Hook, Receiver, eventually, hansard, post_json},
     policy::activate_policy,
     record::{export, lines},
@@ -264,6 +265,17 @@ impl World {
         self.assert_no_key("the export", &everything);
     }
 
+    fn collection_shows_a_delivery_and_masks_a_name(&self) {
+        self.ann.ok("PersonService/SetProfile", json!({"name": "Ann Witness"}));
+        let seq = self.ann.say(&self.room, "for the vendor");
+        self.receiver.wait_for("for the vendor");
+        let found = export_one(&self.cluster, (&self.room, &seq), &format!(",,{},third party", self.ann.id));
+        for expected in ["\"kind\":\"hook_sent\"", "released for delivery", "[masked: third party]"] {
+            assert!(found.contains(expected), "{expected}: {found}");
+        }
+        assert!(!found.contains("Ann Witness") && !found.contains("\"ann\""), "{found}");
+    }
+
     /// Takes a backup while the outgoing webhook has one undelivered message. Returns the webhook's cursor.
     async fn back_up_with_a_backlog(&self, store: &Path) -> Value {
         // Status 410 pauses the webhook, so that the backup has no running lease.
@@ -330,6 +342,7 @@ async fn webhooks_are_governed_and_survive_a_restore() {
     world.content_rules_stop_incoming_messages();
     world.secret_in_a_body_is_not_posted();
     let withheld = world.rules_for_external_readers_withhold_outgoing_messages();
+    world.collection_shows_a_delivery_and_masks_a_name();
     world.spam_throttle_stops_a_webhooks_bot().await;
     world.suspension_stops_a_webhook_and_revokes_its_secret().await;
     world.suspension_of_the_creator_stops_outgoing_messages();

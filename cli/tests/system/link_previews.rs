@@ -9,6 +9,7 @@ use crate::{
     audit::run_and_approve,
     backup,
     caller::{Caller, text},
+    collection_export::export_one,
     harness::{Cluster, Delivery, Receiver, eventually, hansard},
     policy::activate_policy,
     record::{export, lines},
@@ -139,6 +140,9 @@ impl World {
         }
         let everything = contents(folder);
         assert!(everything.contains("fetched the links of message") && !everything.contains("Page erased"));
+        let collection =
+            export_one(&self.cluster, (&self.room, &deleted), &format!("{},{deleted},,privilege", self.room));
+        assert!(collection.contains("fetched the links of message") && !collection.contains("Page deleted"));
     }
 }
 

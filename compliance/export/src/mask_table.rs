@@ -3,9 +3,9 @@
 
 use std::mem::take;
 
-const COLUMNS: [&str; 5] = ["room", "seq", "passage", "file", "ground"];
+const COLUMNS: [&str; 6] = ["room", "seq", "passage", "file", "person", "ground"];
 const REQUIRED: [&str; 3] = ["room", "seq", "ground"];
-const EXPECTED: &str = "the columns are room, seq and ground, and optionally passage and file";
+const EXPECTED: &str = "the columns are room, seq and ground, and optionally passage, file and person";
 
 pub(crate) const SEPARATORS: [char; 3] = [',', ';', '\t'];
 
@@ -17,6 +17,7 @@ pub(crate) struct Row {
     pub(crate) seq: String,
     pub(crate) passage: String,
     pub(crate) file: String,
+    pub(crate) person: String,
     pub(crate) ground: String,
 }
 
@@ -36,7 +37,7 @@ pub(crate) fn parse(text: &str) -> Result<Vec<Row>, String> {
     }
     let mut rows = Vec::new();
     for (cells, number) in records {
-        let mut values: [String; 5] = Default::default();
+        let mut values: [String; 6] = Default::default();
         for (index, cell) in cells.into_iter().enumerate().filter(|(_, cell)| !cell.is_empty()) {
             let name = names.get(index).map_or("", String::as_str);
             match COLUMNS.iter().position(|column| *column == name) {
@@ -54,8 +55,8 @@ pub(crate) fn parse(text: &str) -> Result<Vec<Row>, String> {
                 }
             }
         }
-        let [room, seq, passage, file, ground] = values;
-        rows.push(Row { number, room, seq, passage, file, ground });
+        let [room, seq, passage, file, person, ground] = values;
+        rows.push(Row { number, room, seq, passage, file, person, ground });
     }
     if rows.is_empty() {
         return Err(format!("row {}: the table lists no messages", first + 1));

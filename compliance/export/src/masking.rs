@@ -5,12 +5,14 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 
 use hansard_domain::file::{files_text, is_name};
+use hansard_domain::link_preview::LinkPreview;
 use hansard_domain::matching::{forms, is_invisible, variants};
 use hansard_domain::read::RecordEntry;
-use hansard_domain::{Content, File, FileKey, Header, Kind, RoomId};
+use hansard_domain::{Content, File, FileKey, Header, Kind, PersonId, RoomId};
 use unicode_normalization::char::{canonical_combining_class, decompose_canonical};
 
 use crate::mask_table::{self, Row, SEPARATORS};
+use crate::people::People;
 
 /// The maximum length of a ground in bytes. It is short because it also appears in file names.
 const MAX_GROUND_BYTES: usize = 80;
@@ -19,6 +21,7 @@ const MAX_GROUND_BYTES: usize = 80;
 const MAX_LISTED: usize = 10;
 
 /// The part of a message that is masked.
+#[derive(Clone)]
 enum Extent {
     All,
     Text(String),
@@ -31,8 +34,15 @@ struct Passage {
     ground: String,
 }
 
-/// The passages to mask, by room and seq.
-pub struct Masks(BTreeMap<(RoomId, u64), Vec<Passage>>);
+#[derive(Default)]
+pub struct Masks {
+    /// The passages to mask, by room and seq.
+    messages: BTreeMap<(RoomId, u64), Vec<Passage>>,
+    /// The users whose names and addresses are masked, each with the ground.
+    people: BTreeMap<PersonId, String>,
+    /// The names and addresses that were removed.
+    names: Vec<String>,
+}
 
 pub struct MaskedContent {
     pub content: Content,
@@ -47,17 +57,60 @@ impl Masks {
     /// Fails if a row is invalid or does not match the entries. The message names the row, and explains how to correct
     /// it.
     pub fn from_csv(text: &str, entries: &[&RecordEntry]) -> Result<Self, String> {
-        let mut found = Self(BTreeMap::new());
+        let mut found = Self::default();
         for row in mask_table::parse(text)? {
-            let (message, passage) = passage(&row, entries).map_err(|error| format!("row {}: {error}", row.number))?;
-            found.0.entry(message).or_default().push(passage);
+            let in_row = |error| format!("row {}: {error}", row.number);
+            if !row.person.is_empty() {
+                found.people.insert(person(&row).map_err(in_row)?, row.ground);
+                continue;
+            }
+            let (message, passage) = passage(&row, entries).map_err(in_row)?;
+            found.messages.entry(message).or_default().push(passage);
+        }
+        for preview in entries.iter().filter(|entry| entry.header.kind == Kind::LinkPreview) {
+            if let Some((place, inherited)) = message_of(&preview.header).zip(found.inherited(preview, entries)) {
+                found.messages.entry(place).or_default().extend(inherited);
+            }
         }
         Ok(found)
     }
 
+    /// Returns the masks that a link preview takes from its message. A page's title reveals its link, so a passage that
+    /// covers any part of a link masks the entire entry.
+    fn inherited(&self, preview: &RecordEntry, entries: &[&RecordEntry]) -> Option<Vec<Passage>> {
+        let message = preview.header.room.zip(preview.header.target)?;
+        let passages = self.messages.get(&message)?;
+        let pages = LinkPreview::parse_all(&content_of(preview)?.previews?).unwrap_or_default();
+        let versions = entries.iter().filter(|entry| message_of(&entry.header) == Some(message));
+        let texts: Vec<String> = versions.filter_map(|entry| content_of(entry)?.text).collect();
+        let inherit = |passage: &Passage| {
+            let covers_link = texts.iter().any(|text| {
+                let masked = mask_text(text, std::slice::from_ref(passage), &mut BTreeSet::new());
+                pages.iter().any(|page| masked.matches(&page.url).count() < text.matches(&page.url).count())
+            });
+            let extent = if covers_link { Extent::All } else { passage.extent.clone() };
+            Passage { extent, ground: passage.ground.clone() }
+        };
+        Some(passages.iter().map(inherit).collect())
+    }
+
+    /// Replaces the masked users' names and addresses. The start of each id still tells the users apart.
+    pub(crate) fn mask_people(&mut self, people: &mut People) -> Result<(), String> {
+        for (person, ground) in &self.people {
+            let id = person.to_string();
+            let name = format!("{} {}", marker(&BTreeSet::from([ground.as_str()])), &id[..8]);
+            let unknown = || format!("the collection does not name the user {id}: correct the id, or remove the row");
+            self.names.extend(people.replace(&id, name).ok_or_else(unknown)?);
+        }
+        Ok(())
+    }
+
     /// Returns the entry's masked content, or `None` if nothing in it is masked.
     pub fn apply(&self, entry: &RecordEntry) -> Option<MaskedContent> {
-        let passages = self.0.get(&message_of(&entry.header)?)?;
+        let (passages, author) = (self.passages(entry), self.people.get(&entry.header.actor));
+        if !is_maskable(entry.header.kind) || (passages.is_empty() && author.is_none()) {
+            return None;
+        }
         let (mut content, mut grounds) = (content_of(entry)?, BTreeSet::new());
         let Content { text, name, topic, reason, reaction, host, url, previews, .. } = &mut content;
         for text in [text, name, topic, reason, reaction, host, url, previews].into_iter().flatten() {
@@ -70,7 +123,8 @@ impl Masks {
         if let Some(mut claim) = content.claim() {
             for id in [&mut claim.source_id, &mut claim.source_author] {
                 // An id has a size limit that a marker with its grounds could exceed.
-                if mask_text(id, passages, &mut grounds) != *id {
+                if mask_text(id, passages, &mut grounds) != *id || (author.is_some() && !id.is_empty()) {
+                    grounds.extend(author.cloned());
                     "[masked]".clone_into(id);
                 }
             }
@@ -78,7 +132,7 @@ impl Masks {
         }
         // A picture cannot be masked in part, and may show the masked passage.
         if content.picture.take().is_some() {
-            grounds.extend(passages.iter().map(|passage| passage.ground.clone()));
+            grounds.extend(passages.iter().map(|passage| &passage.ground).chain(author).cloned());
         }
         if grounds.is_empty() {
             return None;
@@ -106,7 +160,7 @@ impl Masks {
     }
 
     fn passages(&self, entry: &RecordEntry) -> &[Passage] {
-        message_of(&entry.header).and_then(|message| self.0.get(&message)).map_or(&[], Vec::as_slice)
+        message_of(&entry.header).and_then(|message| self.messages.get(&message)).map_or(&[], Vec::as_slice)
     }
 
     /// Lists where masked passages still appear unmasked, ignoring case: in other messages, or in `names`, the names of
@@ -117,11 +171,11 @@ impl Masks {
         names: impl Iterator<Item = &'a str>,
     ) -> Option<String> {
         let fold = |text: &str| normalised(&text.to_lowercase()).into_iter().map(|(c, _)| c).collect::<String>();
-        let texts = self.0.values().flatten().filter_map(|passage| match &passage.extent {
+        let texts = self.messages.values().flatten().filter_map(|passage| match &passage.extent {
             Extent::Text(text) | Extent::File(_, text) => Some(fold(text)),
             Extent::All => None,
         });
-        let texts: Vec<String> = texts.collect();
+        let texts: Vec<String> = texts.chain(self.names.iter().map(|name| fold(name))).collect();
         let texts: BTreeSet<_> = texts.iter().flat_map(|text| forms(text)).collect();
         // An entirely masked text may be as short as "ok", so only exact copies count.
         let mut entire = BTreeSet::<String>::new();
@@ -139,9 +193,12 @@ impl Masks {
             let remaining =
                 self.apply(entry).map(|remaining| remaining.content).or_else(|| content_of(entry)).unwrap_or_default();
             if texts_of(&remaining).into_iter().chain(source_ids(&remaining)).any(|text| has(&text))
-                && let Some((room, seq)) = entry.header.room.zip(entry.header.seq)
+                && let Some(room) = entry.header.room
             {
-                places.push(format!("seq {seq} of room {room}"));
+                places.push(match entry.header.seq {
+                    Some(seq) => format!("seq {seq} of room {room}"),
+                    None => format!("the host of a webhook delivery in room {room}"),
+                });
             }
         }
         places.extend(names.filter(|name| has(name)).map(|name| format!("the name {name:?}")));
@@ -182,6 +239,24 @@ fn content_of(entry: &RecordEntry) -> Option<Content> {
     Content::decode(&entry.content()?).ok()
 }
 
+fn check_ground(ground: &str) -> Result<(), String> {
+    if ground.is_empty() || ground.len() > MAX_GROUND_BYTES || ground.chars().any(char::is_control) {
+        return Err(format!(
+            "`ground` must give the reason for masking, in one line of at most {MAX_GROUND_BYTES} bytes"
+        ));
+    }
+    Ok(())
+}
+
+/// Validates a row that masks a user's names.
+fn person(row: &Row) -> Result<PersonId, String> {
+    check_ground(&row.ground)?;
+    if [&row.room, &row.seq, &row.passage, &row.file].iter().any(|cell| !cell.is_empty()) {
+        return Err("a user is masked in the entire export: fill only `person` and `ground`".to_owned());
+    }
+    row.person.parse().map_err(|_| format!("{:?} is not a user id: copy it from people.json", row.person))
+}
+
 /// Validates a row, and returns its message and the passage to mask.
 fn passage(row: &Row, entries: &[&RecordEntry]) -> Result<((RoomId, u64), Passage), String> {
     let Row { room, seq, passage: text, file, ground, .. } = row;
@@ -189,11 +264,7 @@ fn passage(row: &Row, entries: &[&RecordEntry]) -> Result<((RoomId, u64), Passag
         (Ok(room), Ok(seq)) => (room, seq),
         _ => return Err(format!("{room:?} and {seq:?} are not a room id and a seq: copy them from an export")),
     };
-    if ground.is_empty() || ground.len() > MAX_GROUND_BYTES || ground.chars().any(char::is_control) {
-        return Err(format!(
-            "`ground` must give the reason for masking, in one line of at most {MAX_GROUND_BYTES} bytes"
-        ));
-    }
+    check_ground(ground)?;
     let of = entries.iter().find(|entry| entry.header.room.zip(entry.header.seq) == Some(place));
     let of = of.ok_or_else(|| {
         format!("the collection has no message {seq} of room {room}: see `hansard audit collection show`")

@@ -65,6 +65,13 @@ impl People {
         self.0.insert(id, all);
     }
 
+    /// Replaces all names and addresses of a user with one name. Returns them, or `None` if the user is not listed.
+    pub(crate) fn replace(&mut self, person: &str, name: String) -> Option<Vec<String>> {
+        let records = std::mem::replace(self.0.get_mut(person)?, vec![NameRecord { name, ..NameRecord::default() }]);
+        let texts = records.into_iter().flat_map(|record| [record.name, record.email, record.subject]);
+        Some(texts.filter(|text| !text.is_empty()).collect())
+    }
+
     pub fn write<'a>(&self, folder: impl Into<Folder<'a>>) -> Result<()> {
         folder.into().put(NAME, &serde_json::to_vec_pretty(self)?)
     }

@@ -63,6 +63,7 @@ impl Table {
                 | Self::ContentKey
                 | Self::Quarantine
                 | Self::LinkPreview
+                | Self::HookDelivery
                 | Self::Branch
                 | Self::NewestBranch
                 | Self::Saved
@@ -275,6 +276,8 @@ tables! {
     Imported = 148,
     /// meta: approval request number -> an import: its manifest, approval and result.
     Import = 149,
+    /// room, seq, index -> a marker: the `hook_sent` entries that list an entry of a room.
+    HookDelivery = 165,
 }
 
 /// A read-only view of the committed rows.

@@ -20604,7 +20604,8 @@ impl ::prost::Name for ExportMessagesRequest {
 /// See ExportMessages.
 #[derive(Clone, PartialEq, ::prost::Message)]
 pub struct ExportMessagesResponse {
-    /// The entries of the messages and of their edits and deletions, in the audit log feed encoding of docs/contribute/data-model.md.
+    /// The entries of the messages and of their edits, deletions, link previews and deliveries to webhooks, in the audit
+    /// log feed encoding of docs/contribute/data-model.md.
     /// `hansard audit export` converts them to JSON lines.
     #[prost(bytes = "bytes", repeated, tag = "1")]
     pub entries: ::prost::alloc::vec::Vec<::prost::bytes::Bytes>,

@@ -1,18 +1,18 @@
 //! Fetches the context of a collection's entries: their readers, the names of users and rooms, notes and tags.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
-use hansard_domain::Role;
 use hansard_domain::read::RecordEntry;
+use hansard_domain::{Content, Role};
 use hansard_proto::convert::timestamp;
 use hansard_proto::v1::{self, Look};
 
-use super::{Cluster, Entries};
-use crate::folder::Folder;
+use super::Cluster;
+use crate::line;
+use crate::masking::Masks;
 use crate::members::MembershipPeriod;
-use crate::people::{People, named_in};
+use crate::people::People;
 use crate::production::{Remark, Title};
-use crate::{Manifest, line};
 
 /// The maximum number of users or rooms per request.
 const PAGE_SIZE: usize = 1_000;
@@ -136,12 +136,18 @@ pub(super) async fn remarks<C: Cluster>(
 /// Fetches all users that a collection refers to, with their past names.
 pub(super) async fn people<C: Cluster>(
     cluster: &C,
-    folder: Folder<'_>,
-    entries: &Entries,
-    manifest: &Manifest,
+    entries: &[&RecordEntry],
+    masks: Option<&Masks>,
+    members: &BTreeMap<String, Vec<MembershipPeriod>>,
 ) -> Result<People, C::Error> {
-    let mut named = named_in(folder, entries.keys().copied())?;
-    named.extend(manifest.members.values().flatten().map(|period| period.person.clone()));
+    let mut named = BTreeSet::new();
+    for entry in entries {
+        let masked = masks.and_then(|masks| masks.apply(entry)).map(|masked| masked.content);
+        let content = masked.or_else(|| Content::decode(&entry.content()?).ok()).unwrap_or_default();
+        named.extend(content.people().chain([entry.header.actor]).chain(entry.header.person).map(|id| id.to_string()));
+        named.extend(content.reviewer);
+    }
+    named.extend(members.values().flatten().map(|period| period.person.clone()));
     let (named, mut people) = (Vec::from_iter(named), People::default());
     for chunk in named.chunks(PAGE_SIZE) {
         let request = v1::GetPeopleRequest { ids: chunk.to_vec() };

@@ -79,9 +79,14 @@ pub async fn write<C: Cluster>(cluster: &C, folder: Folder<'_>, options: &Option
         ExportMessagesRequest { look: Some(look.clone()), collection: collection.clone(), ..Default::default() };
     let entries = messages(cluster, wanted).await?;
     let all: Vec<&RecordEntry> = entries.values().flat_map(BTreeMap::values).collect();
-    let masking = options.mask_table.as_ref().map(|table| parse_masks(table, folder, &all)).transpose()?;
+    let mut masking = options.mask_table.as_ref().map(|table| parse_masks(table, folder, &all)).transpose()?;
+    let members = context::readers(cluster, look, &all).await?;
+    let mut people = context::people(cluster, &all, masking.as_ref(), &members).await?;
+    if let Some(masks) = &mut masking {
+        masks.mask_people(&mut people).map_err(ExportError::Refused)?;
+    }
     let (mut manifest, proved) = write_proved(cluster, folder, collection, &entries, masking.as_ref()).await?;
-    manifest.members = context::readers(cluster, look, &all).await?;
+    manifest.members = members;
     manifest.titles = context::titles(cluster, look, &manifest.last_seqs).await?;
     if let Some(masks) = &masking {
         for (room, title) in &mut manifest.titles {
@@ -92,7 +97,6 @@ pub async fn write<C: Cluster>(cluster: &C, folder: Folder<'_>, options: &Option
     if options.notes && masking.is_none() {
         manifest.remarks = context::remarks(cluster, look, collection).await?;
     }
-    let people = context::people(cluster, folder, &entries, &manifest).await?;
     people.write(folder)?;
     manifest.people = people.newest();
     let (mut present, mut omitted) = (BTreeMap::new(), Vec::new());

@@ -188,3 +188,37 @@ fn passages_match_despite_invisible_characters_and_markdown() {
         assert!(masks.unmasked_occurrences(&[], [copy].into_iter()).is_some(), "{copy:?}");
     }
 }
+
+#[test]
+fn masking_a_message_masks_its_preview() {
+    let message = entry(4, Kind::Message, None, &Content::text("Falcon: see https://a.example/7"));
+    let content = Content { previews: Some("https://a.example/7\nFalcon lands\n\n".into()), ..Content::default() };
+    let preview = entry(5, Kind::LinkPreview, Some(4), &content);
+    for (passage, expected) in [
+        ("", Some("[masked: x]")),
+        ("see https://a.ex", Some("[masked: x]")),
+        ("Falcon", Some("https://a.example/7\n[masked: x] lands\n\n")),
+        ("see", None),
+    ] {
+        let table = format!("room,seq,passage,ground\n{ROOM},4,{passage},x");
+        let masked = Masks::from_csv(&table, &[&message, &preview]).unwrap().apply(&preview);
+        assert_eq!(masked.and_then(|masked| masked.content.previews).as_deref(), expected, "{passage}");
+    }
+}
+
+#[test]
+fn masked_user_loses_source_ids_and_is_reported_in_texts() {
+    let claim = Claim { source: "slack".into(), import: 7, source_author: "zoe".into(), ..Claim::default() };
+    let message =
+        entry(4, Kind::Message, None, &Content { imported: Some(claim.format()), ..Content::text("I am Zoe Lee") });
+    let (id, mut people) = (message.header.actor.to_string(), People::default());
+    let parse = |row: String| Masks::from_csv(&format!("room,seq,person,ground\n{row}"), &[&message]);
+    assert!([format!("{ROOM},4,{id},x"), format!(",,{id},"), ",,zoe,x".into()].map(parse).iter().all(Result::is_err));
+    let mut masks = parse(format!(",,{id},x")).unwrap();
+    assert!(masks.mask_people(&mut people).is_err(), "the user is not in the export");
+    people.add_user(hansard_proto::v1::Person { id: id.clone(), name: "Zoe Lee".into(), ..Default::default() }, vec![]);
+    masks.mask_people(&mut people).unwrap();
+    assert_eq!(people.newest_name(&id), "[masked: x] 03030303");
+    assert_eq!(masks.apply(&message).unwrap().content.claim().unwrap().source_author, "[masked]");
+    assert_eq!(masks.unmasked_occurrences(&[&message], std::iter::empty()), Some(format!("seq 4 of room {ROOM}")));
+}

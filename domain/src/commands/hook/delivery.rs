@@ -7,6 +7,7 @@ use super::{load, store};
 use crate::base::ids::PersonId;
 use crate::base::kind::Kind;
 use crate::commands::{Allowed, Done, add_extra_entry};
+use crate::level::HOOK_AUDIT;
 use crate::limits::{HOOK_LEASE_S, MAX_HOOK_BACKOFF_S, MAX_HOOK_DELIVERIES};
 use crate::model::content::{Content, seqs};
 use crate::model::hook::{Failure, Hook, Lease, SECOND_US, claim_content};
@@ -14,6 +15,8 @@ use crate::proposal::command::Action;
 use crate::read::hooks::is_usable;
 use crate::stage::{MemberAt, RoomAt, Stage};
 use crate::store::dyn_rows::ReadFailed;
+use crate::store::keys;
+use crate::store::rows::Table;
 
 /// The HTTP status with which a receiver asks for no more requests.
 const GONE: u16 = 410;
@@ -64,10 +67,16 @@ fn record(stage: &mut Stage<'_>, allowed: &Allowed<'_>, hook: &Hook, (sent, with
         return;
     }
     let content = Content { host: hook.target().map(|url| url.authority()), ..claim_content(&sent, &withheld) };
-    add_extra_entry(stage, allowed.command, Kind::HookSent, &content, |header| {
+    let header = add_extra_entry(stage, allowed.command, Kind::HookSent, &content, |header| {
         (header.rule, header.epoch) = (allowed.rule, Some(policy));
         (header.room, header.person) = (Some(hook.room), Some(hook.id));
     });
+    if allowed.command.level >= HOOK_AUDIT {
+        for seq in sent.into_iter().chain(withheld) {
+            let key = [&keys::event(hook.room, seq)[..], &header.index.to_be_bytes()].concat();
+            stage.put(Table::HookDelivery, &key, Some(vec![1]));
+        }
+    }
 }
 
 /// Moves the cursor and releases the lease, unless another worker has taken it over. The outcome's seq is the cursor.

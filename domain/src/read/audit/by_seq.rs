@@ -1,14 +1,18 @@
 //! Entries that an auditor requests by seq, for a search, a collection or an export. The same rules apply as to a page
 //! of a room.
 
+use std::collections::BTreeSet;
+
 use super::{AuditedEntry, ScopedReader, in_scope, versions, views};
 use crate::audit_log::event::{ContentState, EventRow};
 use crate::base::ids::{PersonId, RoomId, ShardId};
 use crate::lookup::events;
-use crate::lookup::record::RecordEntry;
+use crate::lookup::record::{RecordEntry, record};
 use crate::meta::compliance::audit::{OpenScopes, ResolvedExtent};
 use crate::model::room::Visibility;
-use crate::store::rows::Rows;
+use crate::read::link_preview;
+use crate::store::keys;
+use crate::store::rows::{Rows, Table};
 
 /// Returns the entries at `seqs` that are in scope, each as originally written. An edit is a separate entry.
 pub fn written<R: Rows>(
@@ -29,7 +33,7 @@ pub fn written<R: Rows>(
 }
 
 /// Returns the in-scope entries at `seqs` in their audit log form, which can be proved. Messages come with all
-/// versions.
+/// versions, their link previews and their deliveries to webhooks.
 pub fn recorded<R: Rows>(
     rows: &R,
     shard: ShardId,
@@ -44,6 +48,7 @@ pub fn recorded<R: Rows>(
         let hidden = row.kind.is_message() && row.state.is_hidden();
         let (by, is_gone) = (row.changed_by, matches!(row.state, ContentState::Erased | ContentState::Expired));
         let mut versions = if row.kind.is_message() { versions(rows, room, *seq, &row)? } else { vec![(*seq, row)] };
+        versions.extend(link_preview::entries(rows, room, *seq)?);
         // Include the erasure's entry, so that a verifier can tell an erasure from tampering.
         if is_gone && let Some(erasure) = events::event(rows, room, by)? {
             versions.push((by, erasure));
@@ -51,13 +56,24 @@ pub fn recorded<R: Rows>(
         let seen = versions.into_iter().filter(|(at, version)| in_scope(&views, *at, version));
         found.extend(seen.map(|(at, version)| entry(shard, room, at, version, hidden)));
     }
+    let mut deliveries = BTreeSet::new();
+    for prefix in found.iter().filter_map(|entry| entry.header.seq).map(|seq| keys::event(room, seq)) {
+        rows.scan(Table::HookDelivery, &prefix, &keys::end_of(&prefix), false, &mut |key, _| {
+            deliveries.insert(keys::last_seq(key));
+            true
+        })?;
+    }
+    let is_in_period = |entry: &RecordEntry| views.iter().any(|(_, extent)| extent.has_time(entry.header.time_us));
+    for index in deliveries {
+        found.extend(record(rows, shard, index, 1, 1)?.into_iter().filter(is_in_period));
+    }
     Ok(found)
 }
 
 /// Converts a row to an audit log entry. `hidden` is whether its message is hidden, which an edit's row does not store.
 fn entry(shard: ShardId, room: RoomId, seq: u64, row: EventRow, hidden: bool) -> RecordEntry {
-    let is_edit = row.kind == crate::base::kind::Kind::Edit;
-    let state = if hidden && is_edit && !row.state.is_hidden() { ContentState::Redacted } else { row.state };
+    let is_part = row.kind.is_part_of_target();
+    let state = if hidden && is_part && !row.state.is_hidden() { ContentState::Redacted } else { row.state };
     RecordEntry { header: row.header(shard, room, seq), state, changed_by: row.changed_by, body: row.body }
 }
 
