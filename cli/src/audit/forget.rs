@@ -47,7 +47,7 @@ pub(super) async fn run(options: &ConnectArgs, repeat: &RetryArgs, args: ForgetA
     let mut request = ErasePersonRequest { person, ground, case, ..ErasePersonRequest::default() };
     let mut rooms: BTreeMap<String, EraseMessagesResponse> = BTreeMap::new();
     let mut bots = BTreeSet::new();
-    let avatar_held = loop {
+    let (avatar_held, transferred) = loop {
         let step = client.erase_person(request.clone()).await?;
         if let Some(result) =
             step.done.filter(|result| step.bot.is_empty() || result.erased > 0 || has_retained_messages(result))
@@ -59,7 +59,7 @@ pub(super) async fn run(options: &ConnectArgs, repeat: &RetryArgs, args: ForgetA
         }
         request.page_token = step.next_page_token;
         if request.page_token.is_empty() {
-            break step.face_held;
+            break (step.face_held, step.transferred_bots);
         }
     };
     let person = request.person.parse()?;
@@ -91,7 +91,7 @@ pub(super) async fn run(options: &ConnectArgs, repeat: &RetryArgs, args: ForgetA
              are erased too, and so are the profiles of their bots.",
         )?;
     }
-    print_kept(options.output, &bots)?;
+    print_kept(options.output, &bots, &transferred)?;
     Ok(if avatar_held || rooms.values().any(has_retained_messages) { Exit::Refused } else { Exit::Ok })
 }
 
@@ -100,10 +100,15 @@ fn has_retained_messages(result: &EraseMessagesResponse) -> bool {
 }
 
 /// Prints the data that is kept by design, including the messages of the user's bots.
-fn print_kept(output: Output, bots: &BTreeSet<String>) -> Result<()> {
+fn print_kept(output: Output, bots: &BTreeSet<String>, transferred: &[String]) -> Result<()> {
     let mut text = KEPT_BY_DESIGN.to_owned();
     text.extend(bots.iter().map(|bot| {
         format!("\n  anything that the user's bot {bot} wrote in rooms; to erase it, run this command with that id")
+    }));
+    text.extend(transferred.iter().map(|bot| {
+        format!(
+            "\n  the messages and profile of the transferred bot {bot}; to erase them, run this command with that id"
+        )
     }));
     if output == Output::Json {
         // Scripts expect one JSON line per room on stdout.

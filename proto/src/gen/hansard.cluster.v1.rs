@@ -8335,6 +8335,9 @@ pub struct NextRoom {
     /// If the room is the profile history of one of the user's bots, that bot's id.
     #[prost(bytes = "bytes", tag = "2")]
     pub bot: ::prost::bytes::Bytes,
+    /// If there is no room: the bots that the user has owned, and that now have another owner.
+    #[prost(bytes = "bytes", repeated, tag = "3")]
+    pub transferred_bots: ::prost::alloc::vec::Vec<::prost::bytes::Bytes>,
 }
 impl ::prost::Name for NextRoom {
     const NAME: &'static str = "NextRoom";

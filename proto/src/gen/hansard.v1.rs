@@ -21133,6 +21133,10 @@ pub struct ErasePersonResponse {
     /// them, call ErasePerson for the bot.
     #[prost(string, tag = "5")]
     pub bot: ::prost::alloc::string::String,
+    /// Set in the last step: the ids of the user's former bots, which now have another owner. Their messages and the
+    /// profile changes that they made are kept.
+    #[prost(string, repeated, tag = "6")]
+    pub transferred_bots: ::prost::alloc::vec::Vec<::prost::alloc::string::String>,
 }
 impl ::prost::Name for ErasePersonResponse {
     const NAME: &'static str = "ErasePersonResponse";

@@ -26,7 +26,8 @@ impl Serve for v1::ErasePersonRequest {
         let (cursor, after_seq) = self.page_token.split_once('/').unwrap_or((&self.page_token, "0"));
         let wrong = |_| Fault::from(fields::bad_page_token());
         let (cursor, after_seq) = (PageCursor::read(cursor)?, after_seq.parse().map_err(wrong)?);
-        let Some((cursor, room, bot)) = next_room(cx, person, cursor).await? else {
+        let mut transferred_bots = Vec::new();
+        let Some((cursor, room, bot)) = next_room(cx, person, cursor, &mut transferred_bots).await? else {
             let erase = SocialAction::EraseAvatar { person, case: self.case, ground: self.ground };
             let request = RequestId::from_parts(&[stored_text::AVATAR_ERASURE_DOMAIN, request.as_bytes()]);
             let avatar_held = match social::change(cx, request, erase).await {
@@ -36,7 +37,11 @@ impl Serve for v1::ErasePersonRequest {
                 Err(fault) if fault.has_reason(Refusal::LevelTooLow.reason()) => false,
                 Err(fault) => return Err(fault),
             };
-            return Ok(v1::ErasePersonResponse { face_held: avatar_held, ..v1::ErasePersonResponse::default() });
+            return Ok(v1::ErasePersonResponse {
+                face_held: avatar_held,
+                transferred_bots,
+                ..v1::ErasePersonResponse::default()
+            });
         };
         let bot = bot.map(|bot| bot.to_string());
         let in_room = v1::EraseMessagesRequest {
@@ -59,6 +64,7 @@ impl Serve for v1::ErasePersonRequest {
             done: Some(done),
             next_page_token,
             face_held: false,
+            transferred_bots: Vec::new(),
             bot: bot.unwrap_or_default(),
         })
     }
@@ -76,10 +82,12 @@ impl Serve for v1::EraseMessagesRequest {
 }
 
 /// Returns the next room to erase in, and the cursor just before it. For a bot's profile history, also returns the bot.
+/// If no room is left, `transferred_bots` has the user's former bots.
 async fn next_room(
     cx: &Cx<'_>,
     person: PersonId,
     mut cursor: PageCursor,
+    transferred_bots: &mut Vec<String>,
 ) -> Result<Option<(PageCursor, RoomId, Option<PersonId>)>, Fault> {
     let shards = cx.confirmed_shards().await?;
     while cursor.shard < shards {
@@ -91,6 +99,8 @@ async fn next_room(
         if let Some(room) = convert::room(&found.room) {
             return Ok(Some((cursor, room, convert::person(&found.bot))));
         }
+        let bots = found.transferred_bots.iter().filter_map(convert::person);
+        *transferred_bots = bots.map(|bot| bot.to_string()).collect();
         cursor = PageCursor { shard: cursor.shard + 1, after: None };
     }
     Ok(None)

@@ -44,6 +44,17 @@ pub fn bots_after<R: Rows>(rows: &R, after: Option<PersonId>, limit: usize) -> R
     Ok(found)
 }
 
+/// The bots that a user has owned, and that now have another owner.
+pub fn transferred_bots<R: Rows>(rows: &R, owner: PersonId) -> Result<Vec<PersonId>, R::Error> {
+    let mut found = Vec::new();
+    for bot in linked(rows, row_kind::OWNED_BOT, owner)? {
+        let account =
+            rows.get(Table::Account, bot.as_bytes())?.map(|row| expect_intact(Account::decode(&row), Table::Account));
+        found.extend(account.filter(|account| account.attributes.id(Attribute::Owner) != Some(owner)).map(|_| bot));
+    }
+    Ok(found)
+}
+
 /// Adds the bots of the users whom a hold or scope covers.
 pub(in crate::meta) fn with_bots<R: Rows>(rows: &R, mut reach: ResolvedExtent) -> Result<ResolvedExtent, R::Error> {
     if let Some(people) = &mut reach.people {

@@ -19,7 +19,7 @@ pub use crate::meta::model::audit::{
 };
 pub use crate::meta::model::extent::{Extent, ResolvedExtent, in_scope};
 pub use crate::meta::rows::audit::scope;
-pub use crate::meta::rows::bots::with_owners;
+pub use crate::meta::rows::bots::{transferred_bots, with_owners};
 pub use crate::meta::rows::clock::trusted_time;
 pub use crate::meta::rows::emoji_periods::emoji_period;
 pub use cases::may_access;

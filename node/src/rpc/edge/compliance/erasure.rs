@@ -62,7 +62,17 @@ pub(crate) async fn next_room(
     let histories = bots.iter().map(|bot| RoomId::of_profile(*bot));
     room = histories.filter(|history| is_here(history) && is_next(*history, room)).min().or(room);
     let bot = bots.into_iter().find(|bot| room == Some(RoomId::of_profile(*bot)));
-    Ok(wire::NextRoom { room: room.map_or_else(Bytes::new, bytes), bot: bot.map_or_else(Bytes::new, bytes) })
+    let mut transferred_bots = Vec::new();
+    if room.is_none() {
+        let query = move |rows: &ShardRows| audit::transferred_bots(rows, person);
+        transferred_bots
+            .extend(replica(node)?.read_applied(query).await.map_err(reply::reading)?.into_iter().map(bytes));
+    }
+    Ok(wire::NextRoom {
+        transferred_bots,
+        room: room.map_or_else(Bytes::new, bytes),
+        bot: bot.map_or_else(Bytes::new, bytes),
+    })
 }
 
 /// Erases content on a legal ground. The caller must be a records officer, and is refused if the erasure concerns their

@@ -18,7 +18,7 @@ use crate::{rpc::reply, shard::ShardHandle};
 pub(crate) async fn find_room(shard: &ShardHandle, params: &wire::ReadRoom) -> Result<wire::NextRoom, Status> {
     let id = id_of_bytes("room", &params.room)?;
     let found = shard.read(move |rows: &ShardRows| read::is_approvable(rows, id)).await.map_err(reply::reading)?;
-    Ok(wire::NextRoom { room: if found { params.room.clone() } else { Bytes::new() }, bot: Bytes::new() })
+    Ok(wire::NextRoom { room: if found { params.room.clone() } else { Bytes::new() }, ..Default::default() })
 }
 
 /// Finds a room of which a user is or was a member. Former memberships have no index, so this checks every room.
@@ -32,7 +32,7 @@ pub(crate) async fn find_membership(shard: &ShardHandle, person: PersonId) -> Re
         };
         let (room, next) = shard.read(find).await.map_err(reply::reading)?;
         if room.is_some() || next.is_none() {
-            return Ok(wire::NextRoom { room: room.map_or_else(Bytes::new, bytes), bot: Bytes::new() });
+            return Ok(wire::NextRoom { room: room.map_or_else(Bytes::new, bytes), ..Default::default() });
         }
         after = next;
     }

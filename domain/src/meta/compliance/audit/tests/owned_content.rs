@@ -9,7 +9,7 @@ use crate::meta::identity::read::owned_bots;
 use crate::meta::model::social::Picture;
 use crate::meta::outcome::MetaOutcome;
 use crate::meta::rows::audit::scope;
-use crate::meta::rows::bots::with_owners;
+use crate::meta::rows::bots::{transferred_bots, with_owners};
 use crate::meta::rows::emoji_periods::emoji_period;
 use crate::store::rows::{Change, Key, Table};
 
@@ -49,6 +49,7 @@ fn holds_and_scopes_cover_old_new_and_transferred_bots() {
         let pending = scope(&world.rows, SCOPE).unwrap().unwrap();
         assert_eq!(resolve_scope(&world.rows, &pending).unwrap().unwrap().people, Some(vec![CID, bot]));
         assert_eq!(with_owners(&world.rows, bot), Ok(vec![bot, ANN, CID]));
+        assert_eq!([CID, ANN].map(|owner| transferred_bots(&world.rows, owner)), [Ok(vec![bot]), Ok(vec![])]);
 
         // Corrupt an unrelated account, so that a lookup panics if it scans all accounts instead of using the index.
         let corrupt = Change { table: Table::Account, key: Key::new(BEN.as_bytes()), value: Some(vec![0xff].into()) };
