@@ -80,6 +80,9 @@ fn social_details(action: &SocialAction) -> String {
         SocialAction::ChangeMembers { group, add, remove } => {
             format!("{} added to and {} removed from {group}", add.len(), remove.len())
         }
+        SocialAction::EraseProfile { index, ground, kept, .. } if !kept.0.is_empty() => {
+            format!("entry {index} ({ground}), which created {}", kept.0)
+        }
         SocialAction::EraseProfile { index, ground, .. } => {
             format!("entry {index} ({})", if ground.is_empty() { "expired" } else { ground.as_str() })
         }

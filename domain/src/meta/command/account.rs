@@ -193,6 +193,7 @@ impl AccountAction {
             Self::RequestApproval(ApprovalAction::LockOut(_) | ApprovalAction::ChangeSignIns(_)) => TWO_PERSON_RULE,
             Self::Audit(AuditAction::SetMinRetention { .. } | AuditAction::RequestErasure { .. }) => MIN_RETENTION,
             Self::Audit(AuditAction::RequestScope { grant: Grant::Reviews | Grant::Statistics, .. }) => LIMITED_SCOPES,
+            Self::Social(SocialAction::EraseProfile { kept, .. }) if !kept.0.is_empty() => crate::level::KEPT_SCOPES,
             Self::Social(SocialAction::EraseProfile { .. }) => GOVERNED_CONTENT,
             Self::Social(_) => SOCIAL,
             Self::Push(action) => action.min_level(),

@@ -72,7 +72,25 @@ action_enum! {
         holds: u64,
         /// The legal basis for the erasure, or empty if the entry has expired.
         ground: String,
+        kept: KeptFacts,
     } makes ProfileErased;
+}
+
+/// The facts in an erased entry that are not user content, such as a token's scopes. It takes up the rest of its action,
+/// so that an empty value has the encoding of feature level 4.
+#[derive(Clone, PartialEq, Eq, Debug, Default)]
+pub struct KeptFacts(pub String);
+
+impl Field for KeptFacts {
+    const EXAMPLE: Self = Self(String::new());
+
+    fn put(&self, out: &mut Vec<u8>) {
+        out.extend_from_slice(self.0.as_bytes());
+    }
+
+    fn read(r: &mut Reader<'_>) -> Result<Self, CodecError> {
+        String::from_utf8(r.take(r.rest().len())?.to_vec()).map(Self).map_err(|_| r.malformed())
+    }
 }
 
 impl SocialAction {

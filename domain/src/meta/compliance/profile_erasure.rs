@@ -10,12 +10,12 @@ use crate::base::ids::{CredentialId, GroupId, PersonId, RequestId};
 use crate::base::kind::Kind;
 use crate::base::refusal::Refusal;
 use crate::crypto::envelope::Body;
-use crate::level::GOVERNED_CONTENT;
+use crate::level::{GOVERNED_CONTENT, KEPT_SCOPES, NEWEST};
 use crate::meta::command::MetaAction;
 use crate::meta::command::account::AccountAction;
 use crate::meta::command::import::ImportAction;
 use crate::meta::command::policy::PolicyAction;
-use crate::meta::command::social::SocialAction;
+use crate::meta::command::social::{KeptFacts, SocialAction};
 use crate::meta::context::{Checked, Cx};
 use crate::meta::identity::push;
 use crate::meta::identity::social::avatars::{has_avatar, remove};
@@ -174,8 +174,23 @@ impl ProfileEntry {
     /// Returns the action that erases the entry. `holds` is the revision of the legal holds that the caller checked.
     /// `ground` is the legal basis, or empty if the entry has expired.
     pub fn erasure(&self, holds: u64, ground: &str) -> MetaAction {
+        self.erasure_at(NEWEST, holds, ground)
+    }
+
+    /// Like [`Self::erasure`], for a cluster at this feature level. The levels differ only for a credential's label.
+    pub fn erasure_at(&self, level: u64, holds: u64, ground: &str) -> MetaAction {
+        let kept = match &self.action {
+            MetaAction::Account(AccountAction::MakeCredential { id, kind, attributes, .. })
+                if level >= KEPT_SCOPES && self.header.refused.is_none() =>
+            {
+                let kind = if *kind == CredentialKind::Token { "token" } else { "passkey" };
+                let expires_s = attributes.number(Attribute::ExpiresS).unwrap_or(0);
+                KeptFacts(format!("{kind}={id} expires_s={expires_s} scopes={}", attributes.text(Attribute::Scopes)))
+            }
+            _ => KeptFacts::default(),
+        };
         let (person, index, ground) = (self.author, self.header.index, ground.to_owned());
-        MetaAction::Account(AccountAction::Social(SocialAction::EraseProfile { person, index, holds, ground }))
+        MetaAction::Account(AccountAction::Social(SocialAction::EraseProfile { person, index, holds, ground, kept }))
     }
 
     fn published<E>(&self, get: Get<'_, E>) -> Result<Option<Published>, E> {

@@ -3,7 +3,7 @@
 use super::profile_erasure::ProfileEntry;
 use crate::base::ids::{GroupId, PersonId, RequestId, ShardId};
 use crate::base::refusal::Refusal;
-use crate::level::{GOVERNED_CONTENT, SOCIAL};
+use crate::level::{GOVERNED_CONTENT, KEPT_SCOPES, SOCIAL};
 use crate::lookup::leaf::leaf;
 use crate::meta::command::account::AccountAction;
 use crate::meta::command::social::SocialAction;
@@ -35,7 +35,7 @@ fn write(world: &mut World, level: u64, action: AccountAction) -> ProfileEntry {
 }
 
 fn erase(world: &mut World, entry: &ProfileEntry, holds: u64, ground: &str) -> Result<(), Refusal> {
-    match world.run(PersonId::SYSTEM, 0, entry.erasure(holds, ground)) {
+    match world.run(PersonId::SYSTEM, 0, entry.erasure_at(world.level, holds, ground)) {
         MetaOutcome::Refused(refusal) => Err(refusal),
         _ => Ok(()),
     }
@@ -105,6 +105,23 @@ fn settings_and_labels_are_erased_but_do_not_expire() {
 }
 
 #[test]
+fn erasure_of_a_label_records_the_scopes_of_its_token() {
+    for level in [GOVERNED_CONTENT, KEPT_SCOPES] {
+        let (mut world, mut action) =
+            (World::with_operator(), credential_with(ANN, CredentialKind::Token, Attribute::Label));
+        let AccountAction::MakeCredential { attributes, .. } = &mut action else { unreachable!() };
+        attributes.set(Attribute::Scopes, "chat");
+        let entry = write(&mut world, SOCIAL, action);
+        world.level = level;
+        assert_eq!((erase(&mut world, &entry, 0, "GDPR 17"), has_secret(&world)), (Ok(()), false));
+        let is_recorded = world.rows.iter().any(|(_, _, row)| String::from_utf8_lossy(row).contains("scopes=chat"));
+        assert_eq!(is_recorded, level == KEPT_SCOPES);
+        let erasure = entry.erasure_at(level, 0, "GDPR 17");
+        assert_eq!(MetaAction::of_entry(erasure.kind(), &erasure.content()), Ok(erasure));
+    }
+}
+
+#[test]
 fn profile_erasure_skips_invitations_and_browser_sessions() {
     for (kind, attribute) in
         [(CredentialKind::Invitation, Attribute::Name), (CredentialKind::Browser, Attribute::Label)]
@@ -155,8 +172,13 @@ fn profile_entry_expires_only_if_replaced_and_holds_are_unchanged() {
 #[test]
 fn batching_entry_with_its_erasure_gives_same_rows() {
     let world = World::with_operator();
-    let erase =
-        SocialAction::EraseProfile { person: ANN, index: world.meta.record_size(), holds: 0, ground: "why".into() };
+    let erase = SocialAction::EraseProfile {
+        person: ANN,
+        index: world.meta.record_size(),
+        holds: 0,
+        ground: "why".into(),
+        kept: Default::default(),
+    };
     let [first, second] =
         [(1, set(Attribute::Office, SECRET)), (2, AccountAction::Social(erase))].map(|(id, action)| {
             let (request, action) = (RequestId::from_bytes([id; 16]), MetaAction::Account(action));

@@ -43,7 +43,8 @@ impl ShardHandle {
         let (revision, held) = self.current_holds().await?.ok_or_else(unavailable)?;
         let mut retention_check =
             self.min_retention_check(RoomId::of_profile(person), &ErasureTarget::Of(person, 0))?;
-        let can_erase = self.level() >= GOVERNED_CONTENT;
+        let level = self.level();
+        let can_erase = level >= GOVERNED_CONTENT;
         let check = move |rows: &ShardRows| {
             let (entries, next) = scan(rows, from, i64::MAX, |entry| Ok(entry.author == person))?;
             let mut kept = Erasable { next: next.map(|next| ENTRY_BASE + next), ..Erasable::default() };
@@ -53,7 +54,7 @@ impl ShardHandle {
                 let last_use_us = entry.shows_emoji(rows)?.then_some(i64::MAX);
                 match retention_check.check_with_emoji(person, entry.header.time_us, last_use_us) {
                     _ if entry.is_held(&held) || entry.shows_held_picture(rows, &held)? => kept.held.push(number),
-                    MinRetentionState::Ended if can_erase => erasures.push(entry.erasure(revision, &reason)),
+                    MinRetentionState::Ended if can_erase => erasures.push(entry.erasure_at(level, revision, &reason)),
                     MinRetentionState::NeedsApproval => kept.early.push(number),
                     MinRetentionState::Ended | MinRetentionState::Locked => kept.locked.push(number),
                 }
