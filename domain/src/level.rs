@@ -191,6 +191,9 @@ pub const RECORDED_FETCHES: u64 = 5;
 /// The first level at which erasing a credential's label keeps the record of its scopes.
 pub const KEPT_SCOPES: u64 = 5;
 
+/// The first level at which a legal hold can name groups.
+pub const GROUP_HOLDS: u64 = 5;
+
 /// The first level at which a failover or a backup can proceed without some shards, and a shard can be declared lost.
 pub const LOST_SHARDS: u64 = 5;
 

@@ -328,6 +328,10 @@ pub(crate) enum Hold {
         reason: String,
         #[command(flatten)]
         extent: ExtentArgs,
+        /// Limit to the messages that members of the group with this id could see, including members who later join or
+        /// leave. Can be repeated.
+        #[arg(long, value_name = "GROUP")]
+        group: Vec<String>,
         /// Limit to messages that contain this word in any version. Can be repeated.
         #[arg(long, value_name = "WORD")]
         word: Vec<String>,

@@ -337,8 +337,8 @@ async fn scope(client: &Client, show: Printer<'_>, command: Scope) -> Result<()>
 
 async fn hold(client: &Client, show: Printer<'_>, command: Hold) -> Result<()> {
     match command {
-        Hold::Place { case, reason, extent: args, word: words } => {
-            let extent = Some(Extent { words, ..extent(client, args).await? });
+        Hold::Place { case, reason, extent: args, group: groups, word: words } => {
+            let extent = Some(Extent { groups, words, ..extent(client, args).await? });
             let placed = client.place_hold(PlaceHoldRequest { case, reason, extent, ..Default::default() }).await?;
             show.holds(placed.hold.into_iter().collect()).await
         }

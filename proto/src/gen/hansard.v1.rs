@@ -18865,7 +18865,8 @@ pub struct Extent {
     /// At most 1,000 user ids. Selects what these users could see and what they did.
     #[prost(string, repeated, tag = "1")]
     pub people: ::prost::alloc::vec::Vec<::prost::alloc::string::String>,
-    /// At most 100 group ids. Their current members are treated as part of `people`. Not allowed for legal holds.
+    /// At most 100 group ids. Their current members are treated as part of `people`. A legal hold also keeps covering
+    /// members who leave, and needs feature level 5 for groups.
     #[prost(string, repeated, tag = "2")]
     pub groups: ::prost::alloc::vec::Vec<::prost::alloc::string::String>,
     /// At most 1,000 room ids.

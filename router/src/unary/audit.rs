@@ -1,6 +1,7 @@
 //! `AuditService`: the methods for records officers, and for the recording notice.
 
 use futures_util::{StreamExt, TryStreamExt, stream};
+use hansard_domain::level::GROUP_HOLDS;
 use hansard_domain::limits::{MAX_CASE_BYTES, MAX_HOLD_WORDS, MAX_TITLE_BYTES};
 use hansard_domain::meta::compliance::approvals::ApprovalAction;
 use hansard_domain::meta::compliance::audit::{AuditAction, Extent, Grant, ListKind};
@@ -122,7 +123,7 @@ impl Serve for v1::PlaceHoldRequest {
         let request = fields::request(&self.request_id)?;
         let hold = HoldId::from_bytes(derive_id(cx, request));
         let (reason, extent) = (fields::stated_reason(&self.reason)?.to_owned(), extent(self.extent)?);
-        check_hold(&extent)?;
+        check_hold(&extent, cx.edge.directory().feature_level())?;
         let place = AuditAction::PlaceHold { hold, case: self.case, reason, extent };
         let done = cx.change(request, &audit(place)).await?;
         sync_holds(cx, done.time_us).await?;
@@ -131,11 +132,17 @@ impl Serve for v1::PlaceHoldRequest {
 }
 
 /// Validates a hold here, because nodes would refuse it without saying what is wrong.
-fn check_hold(extent: &Extent) -> Result<(), Fault> {
+fn check_hold(extent: &Extent, level: u64) -> Result<(), Fault> {
     let Extent { people, groups, rooms, words, from_us, until_us } = extent;
-    let (name, text) = if !groups.is_empty() {
-        ("extent.groups", "a legal hold cannot use `extent.groups`, because membership changes: list the users instead")
-    } else if people.is_empty() && rooms.is_empty() && words.is_empty() && *from_us == 0 && *until_us == 0 {
+    let (name, text) = if !groups.is_empty() && level < GROUP_HOLDS {
+        ("extent.groups", "a legal hold on groups needs feature level 5: finish the upgrade, or list the users")
+    } else if people.is_empty()
+        && groups.is_empty()
+        && rooms.is_empty()
+        && words.is_empty()
+        && *from_us == 0
+        && *until_us == 0
+    {
         let text = "`extent` is empty: specify users, rooms, words or a time range. To hold everything, start the range at \
              1970-01-02";
         ("extent", text)

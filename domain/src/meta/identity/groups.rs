@@ -115,6 +115,7 @@ pub(in crate::meta) fn change_members(
     if row.members + add.len() as u64 > MAX_GROUP_MEMBERS {
         return Ok(Err(Refusal::TooMany));
     }
+    audit::hold_new_members(cx.stage, id, add)?;
     let by = principal(cx.stage, cx.actor)?;
     for (people, is_member) in [(add, true), (remove, false)] {
         for person in people {

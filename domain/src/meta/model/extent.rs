@@ -15,7 +15,7 @@ coded! {
     struct Extent {
         /// Selects the messages that these users could see.
         people: Vec<PersonId>,
-        /// The current members of these groups are treated as if they were in `people`.
+        /// The current members of these groups are treated as if they were in `people`. A hold keeps those who leave.
         groups: Vec<GroupId>,
         rooms: Vec<RoomId>,
         /// Selects messages that contain one of these words in any of their versions.
@@ -28,14 +28,14 @@ coded! {
 }
 
 impl Extent {
-    /// Whether the extent has at least one criterion and is within the limits. If `words` is true, it may have words
-    /// but no groups. Otherwise it may have groups but no words.
+    /// Whether the extent has at least one criterion and is within the limits. It may have words only if `words` is
+    /// true.
     pub(in crate::meta) fn is_valid(&self, words: bool) -> bool {
         let lists = self.people.len() + self.groups.len() + self.rooms.len() + self.words.len();
         let has_criteria = lists > 0 || self.from_us != 0 || self.until_us != 0;
         let ordered = self.until_us == 0 || self.from_us < self.until_us;
         let is_valid_word = |word: &String| !word.trim().is_empty() && word.len() <= MAX_TITLE_BYTES;
-        let parts = if words { self.groups.is_empty() } else { self.words.is_empty() };
+        let parts = words || self.words.is_empty();
         let bounded = self.groups.len() <= MAX_EXTENT_GROUPS && self.words.len() <= MAX_HOLD_WORDS;
         has_criteria && ordered && parts && bounded && self.words.iter().all(is_valid_word)
     }

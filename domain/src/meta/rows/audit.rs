@@ -43,20 +43,74 @@ pub(in crate::meta) fn active_hold(stage: &Stage<'_>, id: HoldId) -> Result<Opti
     Ok(get::<Hold>(stage, Table::Hold, id.as_bytes())?.filter(|hold| hold.lifted_us == 0))
 }
 
-/// Whether an active legal hold names this user, or is not limited by user, room or word.
-pub(in crate::meta) fn holds_person(stage: &Stage<'_>, person: PersonId) -> Result<bool, ReadFailed> {
+/// Returns the active holds, including those in uncommitted changes.
+fn active_holds(stage: &Stage<'_>) -> Result<Vec<(HoldId, Extent)>, ReadFailed> {
     let mut ids: Vec<HoldId> = stage.changed(Table::Hold).filter_map(|key| HoldId::from_slice(key).ok()).collect();
     stage.rows.scan(Table::Hold, &[], &keys::end_of(&[]), false, &mut |key, _| {
         ids.extend(HoldId::from_slice(key));
         true
     })?;
+    let mut found = Vec::new();
     for id in ids {
-        let Some(Hold { extent: Extent { people, rooms, words, .. }, .. }) = active_hold(stage, id)? else { continue };
-        if people.contains(&person) || (people.is_empty() && rooms.is_empty() && words.is_empty()) {
+        found.extend(active_hold(stage, id)?.map(|hold| (id, hold.extent)));
+    }
+    Ok(found)
+}
+
+/// Whether an active legal hold covers this user by name or group, or is not limited by user, room or word.
+pub(in crate::meta) fn holds_person(stage: &Stage<'_>, person: PersonId) -> Result<bool, ReadFailed> {
+    for (id, Extent { people, groups, rooms, words, .. }) in active_holds(stage)? {
+        let is_general = people.is_empty() && groups.is_empty() && rooms.is_empty() && words.is_empty();
+        if is_general || people.contains(&person) || (!groups.is_empty() && is_held_member(stage, id, person)?) {
             return Ok(true);
         }
     }
     Ok(false)
+}
+
+fn held_member_key(hold: HoldId, person: PersonId) -> Vec<u8> {
+    [&key(row_kind::HELD_MEMBER, hold.as_bytes())[..], person.as_bytes()].concat()
+}
+
+/// Whether a user has been in one of a hold's groups while the hold was in force.
+pub(in crate::meta) fn is_held_member(stage: &Stage<'_>, hold: HoldId, person: PersonId) -> Result<bool, ReadFailed> {
+    Ok(stage.get(Table::Keeping, &held_member_key(hold, person))?.is_some())
+}
+
+/// Puts a group's member under a hold. This is never undone: otherwise the directory could lift a hold without approval.
+pub(in crate::meta) fn hold_member(stage: &mut Stage<'_>, hold: HoldId, person: PersonId) {
+    stage.put(Table::Keeping, &held_member_key(hold, person), Some(encode(&true)));
+}
+
+/// Extends the holds on a group to its new members. The new revision invalidates erasures that were decided before.
+pub(in crate::meta) fn hold_new_members(
+    stage: &mut Stage<'_>,
+    group: GroupId,
+    people: &[PersonId],
+) -> Result<(), ReadFailed> {
+    let (revision, count) = holds_row(stage)?;
+    if count == 0 {
+        return Ok(());
+    }
+    for (hold, _) in active_holds(stage)?.into_iter().filter(|(_, extent)| extent.groups.contains(&group)) {
+        for person in people {
+            if !is_held_member(stage, hold, *person)? {
+                hold_member(stage, hold, *person);
+                put_holds_row(stage, revision + 1, count);
+            }
+        }
+    }
+    Ok(())
+}
+
+/// Returns the users whom a hold covers through its groups.
+pub(in crate::meta) fn held_members<R: Rows>(rows: &R, hold: HoldId) -> Result<Vec<PersonId>, R::Error> {
+    let (prefix, mut found) = (key(row_kind::HELD_MEMBER, hold.as_bytes()), Vec::new());
+    rows.scan(Table::Keeping, &prefix, &keys::end_of(&prefix), false, &mut |pair, _| {
+        found.extend(PersonId::from_slice(&pair[prefix.len()..]));
+        true
+    })?;
+    Ok(found)
 }
 
 /// Returns the pending and active scopes of a user and their bots.

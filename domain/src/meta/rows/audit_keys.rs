@@ -43,6 +43,8 @@ pub(crate) mod row_kind {
     /// The bot index in both directions: from a current or former owner to the bot, and from the bot to the owner.
     pub(crate) const OWNED_BOT: u8 = 24;
     pub(crate) const BOT_OWNER: u8 = 25;
+    /// Keyed by hold and user: those who have been in one of the hold's groups while it was in force.
+    pub(crate) const HELD_MEMBER: u8 = 35;
     /// Keyed by a hash of an emoji's creator, name and picture: the period in which the emoji was available.
     pub(crate) const EMOJI_PERIOD: u8 = 26;
     /// A single row: the numbers of the imports that may still be open.

@@ -11,7 +11,7 @@ use crate::meta::model::approval::ApprovalAction;
 use crate::meta::model::audit::{Case, Grant, Hold, Scope, ScopeState};
 use crate::meta::model::encoding::{decode, encode};
 use crate::meta::model::extent::Extent;
-use crate::meta::rows::audit::open_scopes;
+use crate::meta::rows::audit::{is_held_member, open_scopes};
 use crate::meta::rows::audit_keys::row_kind;
 use crate::meta::rows::encoding::get;
 use crate::meta::rows::users::is_known;
@@ -147,6 +147,11 @@ pub(in crate::meta::compliance) fn scope_covers_actor(
 
 /// Whether a legal hold covers the actor, by name or through a group.
 pub(in crate::meta::compliance) fn hold_covers_actor(cx: &Cx<'_, '_>, id: HoldId) -> Result<bool, ReadFailed> {
+    for person in [cx.actor, users::principal(cx.stage, cx.actor)?] {
+        if is_held_member(cx.stage, id, person)? {
+            return Ok(true);
+        }
+    }
     match get::<Hold>(cx.stage, Table::Hold, id.as_bytes())? {
         Some(hold) => names_actor(cx, &hold.extent, true),
         None => Ok(false),

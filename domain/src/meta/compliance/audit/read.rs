@@ -7,7 +7,7 @@ use bytes::Bytes;
 use super::cases::key;
 use super::collections::{collected_key, collection_key};
 use super::events::AuditEvent;
-use crate::base::ids::{CollectionId, GroupId, PersonId, RoomId};
+use crate::base::ids::{CollectionId, GroupId, HoldId, PersonId, RoomId};
 use crate::base::kind::Kind;
 use crate::limits::{MAX_EXTENT_PEOPLE, MAX_PAGE};
 use crate::meta::command::audit::AuditAction;
@@ -17,7 +17,7 @@ use crate::meta::model::attributes::Attribute;
 use crate::meta::model::audit::{Case, Collection, Grant, Hold, Notice, RetentionTarget, Scope};
 use crate::meta::model::encoding::decode;
 use crate::meta::model::extent::{Extent, ResolvedExtent};
-use crate::meta::rows::audit::scope;
+use crate::meta::rows::audit::{held_members, scope};
 use crate::meta::rows::audit_keys;
 use crate::meta::rows::audit_keys::{notice_key, row_kind};
 use crate::meta::rows::bots::{with_bots, with_owners};
@@ -326,14 +326,18 @@ pub fn holds<R: Rows>(rows: &R) -> Result<(u64, Vec<ResolvedExtent>), R::Error> 
     // revision that includes that hold.
     let revision = holds_revision(rows)?;
     let mut found = Vec::new();
-    rows.scan(Table::Hold, &[], &[0xff; 17], false, &mut |_, value| {
+    rows.scan(Table::Hold, &[], &[0xff; 17], false, &mut |id, value| {
         let hold: Hold = expect_intact(decode(value), Table::Hold);
         if hold.lifted_us == 0 {
-            found.push(ResolvedExtent::new(&hold.extent, Vec::new()));
+            found.push((HoldId::from_slice(id).expect("keys of this table are ids"), hold.extent));
         }
         true
     })?;
-    Ok((revision, found.into_iter().map(|hold| with_bots(rows, hold)).collect::<Result<_, _>>()?))
+    let resolve = |(id, extent): (HoldId, Extent)| {
+        let members = if extent.groups.is_empty() { Vec::new() } else { held_members(rows, id)? };
+        with_bots(rows, ResolvedExtent::new(&extent, members))
+    };
+    Ok((revision, found.into_iter().map(resolve).collect::<Result<_, _>>()?))
 }
 
 /// Returns all retention periods in seconds, where 0 means forever.

@@ -3,22 +3,27 @@
 //! A key in [`Table::Keeping`] consists of the row kind (1 byte) and an id (16 bytes). The keys of collected messages
 //! are longer: see `collections`.
 
+use std::collections::BTreeSet;
+
 use super::cases::check_open;
-use crate::base::ids::HoldId;
+use crate::base::ids::{GroupId, HoldId, PersonId};
 use crate::base::refusal::Refusal;
-use crate::limits::{MAX_HOLDS, MAX_ISSUER_BYTES, MAX_NOTES_BYTES, MAX_REASON_BYTES};
+use crate::level::GROUP_HOLDS;
+use crate::limits::{MAX_EXTENT_PEOPLE, MAX_HOLDS, MAX_ISSUER_BYTES, MAX_NOTES_BYTES, MAX_REASON_BYTES};
 use crate::meta::context::{Checked, Cx};
 use crate::meta::model::approval::ApprovalAction;
 use crate::meta::model::audit::{Acceptance, Hold, Notice, RetentionTarget};
 use crate::meta::model::encoding::encode;
 use crate::meta::model::extent::Extent;
 use crate::meta::rows::approvals;
-use crate::meta::rows::audit::{active_hold, holds_row, put_holds_row};
+use crate::meta::rows::audit::{active_hold, hold_member, holds_row, put_holds_row};
 use crate::meta::rows::audit_keys::{acceptance_key, notice_key, retention_key};
 use crate::meta::rows::encoding::get;
 use crate::meta::view::NoticeHead;
 use crate::stage::Stage;
-use crate::store::rows::Table;
+use crate::store::dyn_rows::ReadFailed;
+use crate::store::keys;
+use crate::store::rows::{Rows, Table};
 
 pub(super) fn check_reason(reason: &str) -> Result<(), Refusal> {
     match reason.trim().is_empty() {
@@ -32,12 +37,25 @@ pub(super) fn place_hold(cx: &mut Cx<'_, '_>, id: HoldId, case: &str, reason: &s
     if let Err(refusal) = check_reason(reason).and(check_open(cx.stage, case)?) {
         return Ok(Err(refusal));
     }
-    if !extent.is_valid(true) {
+    if !extent.is_valid(true) || (!extent.groups.is_empty() && cx.level < GROUP_HOLDS) {
         return Ok(Err(Refusal::InvalidContent));
     }
     let (revision, count) = holds_row(cx.stage)?;
     if count >= MAX_HOLDS as u64 {
         return Ok(Err(Refusal::TooMany));
+    }
+    let mut members = BTreeSet::new();
+    for group in &extent.groups {
+        if cx.stage.get(Table::Group, group.as_bytes())?.is_none() {
+            return Ok(Err(Refusal::GroupUnknown));
+        }
+        members.extend(members_of(cx.stage, *group)?);
+        if members.len() > MAX_EXTENT_PEOPLE {
+            return Ok(Err(Refusal::TooMany));
+        }
+    }
+    for person in members {
+        hold_member(cx.stage, id, person);
     }
     let row = Hold {
         case: case.to_owned(),
@@ -50,6 +68,24 @@ pub(super) fn place_hold(cx: &mut Cx<'_, '_>, id: HoldId, case: &str, reason: &s
     cx.stage.put(Table::Hold, id.as_bytes(), Some(encode(&row)));
     put_holds_row(cx.stage, revision + 1, count + 1);
     Ok(Ok(()))
+}
+
+/// Returns a group's members, including uncommitted changes.
+fn members_of(stage: &Stage<'_>, group: GroupId) -> Result<BTreeSet<PersonId>, ReadFailed> {
+    let (prefix, mut found) = (&group.as_bytes()[..], BTreeSet::new());
+    let member = |key: &[u8]| PersonId::from_slice(key.strip_prefix(prefix)?).ok();
+    stage.rows.scan(Table::GroupMember, prefix, &keys::end_of(prefix), false, &mut |key, _| {
+        found.extend(member(key));
+        true
+    })?;
+    for key in stage.changed(Table::GroupMember) {
+        let Some(person) = member(key) else { continue };
+        match stage.get(Table::GroupMember, key)? {
+            Some(_) => found.insert(person),
+            None => found.remove(&person),
+        };
+    }
+    Ok(found)
 }
 
 pub(super) fn check_lift(cx: &mut Cx<'_, '_>, id: HoldId) -> Checked {

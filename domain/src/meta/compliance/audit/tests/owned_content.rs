@@ -74,3 +74,25 @@ fn emoji_availability_period_ends_on_removal() {
         assert_eq!(period(&world), Some(added_us.unwrap_or(0)..=world.now_us));
     }
 }
+
+// Promise holds-preserve.
+#[test]
+fn hold_on_a_group_covers_members_who_join_or_leave() {
+    let (mut world, group) = (world_with_case(), crate::base::ids::GroupId::from_bytes([7; 16]));
+    world.level = crate::level::GROUP_HOLDS;
+    let extent = Extent { groups: vec![group], ..Extent::default() };
+    let place = audit(AuditAction::PlaceHold { hold: HOLD, case: "2026-17".into(), reason: "court".into(), extent });
+    assert_eq!(world.refused(ANN, OFFICER, place.clone()), Refusal::GroupUnknown);
+    let attributes = Attributes::default().with(Attribute::Name, "Sales");
+    world.ok(OLGA, OPERATOR, AccountAction::MakeGroup { group, attributes });
+    let change = |add, remove| AccountAction::ChangeMembers { group, add, remove };
+    world.ok(OLGA, OPERATOR, change(vec![CID], vec![]));
+    world.ok(ANN, OFFICER, place);
+    let held = |world: &World| holds(&world.rows).map(|(revision, held)| (revision, held[0].people.clone()));
+    assert_eq!(held(&world), Ok((1, Some(vec![CID]))));
+    world.ok(OLGA, OPERATOR, change(vec![ANN], vec![CID]));
+    world.ok(OLGA, OPERATOR, change(vec![], vec![ANN]));
+    assert_eq!(held(&world), Ok((2, Some(vec![ANN, CID]))));
+    let lift = AccountAction::RequestApproval(ApprovalAction::LiftHold(HOLD));
+    assert_eq!(world.refused(ANN, OFFICER, lift), Refusal::AboutYou);
+}
