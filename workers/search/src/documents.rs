@@ -12,7 +12,7 @@ use crate::tokenizer::have_same_words;
 pub(crate) const TOKENIZER: &str = "hansard";
 
 /// Raise this when other entries or texts become searchable, so that existing indexes are rebuilt.
-pub(crate) const COVERAGE: u32 = 4;
+pub(crate) const COVERAGE: u32 = 5;
 
 /// The names of the fast (columnar) fields.
 pub(crate) const ROOM: &str = "room";
@@ -40,6 +40,8 @@ pub(crate) struct Fields {
     /// The seq of the edit that this text is from; absent for the message's original text. A text that only auditors
     /// may find has its own seq here.
     pub(crate) edit: Field,
+    /// For a link preview, the seq of its message. An erasure lists only that seq.
+    pub(crate) parent: Field,
     /// When the message was sent, in Unix microseconds. For imported history, the original time.
     pub(crate) time: Field,
 }
@@ -65,6 +67,7 @@ impl Fields {
             has_file: schema.add_bool_field("has_file", NumericOptions::default().set_indexed()),
             seq: schema.add_u64_field(SEQ, seq.clone()),
             edit: schema.add_u64_field(EDIT, seq),
+            parent: schema.add_u64_field("parent", NumericOptions::default().set_indexed()),
             time: schema.add_i64_field(TIME, number),
         };
         (schema.build(), fields)
@@ -110,6 +113,7 @@ pub(crate) struct TextVersion {
     pub(crate) time_us: i64,
     sender: PersonId,
     is_audit_only: bool,
+    parent: Option<u64>,
     content: Content,
 }
 
@@ -127,9 +131,10 @@ impl TextVersion {
             _ => return None,
         };
         let content = Content::decode(&entry.content()?).ok()?;
-        // A name or topic that the cluster repeats keeps its author.
+        // A name or topic that the cluster repeats keeps its author, and a link preview has that of its message.
         let is_repeated = header.kind.is_label() && header.actor == PersonId::SYSTEM;
-        let sender = header.person.filter(|_| is_repeated).unwrap_or(header.actor);
+        let parent = header.target.filter(|_| header.kind == Kind::LinkPreview);
+        let sender = header.person.filter(|_| is_repeated || parent.is_some()).unwrap_or(header.actor);
         if content.text.is_none() && (sender == PersonId::SYSTEM || content.typed().all(str::is_empty)) {
             return None;
         }
@@ -142,6 +147,7 @@ impl TextVersion {
             edit,
             time_us: original_us.unwrap_or(header.time_us),
             sender,
+            parent,
             is_audit_only: edit.is_none() && !header.kind.is_message(),
             content,
         })
@@ -182,6 +188,9 @@ impl TextVersion {
         document.add_u64(fields.seq, self.seq);
         if let Some(edit) = self.edit.or(self.is_audit_only.then_some(self.seq)) {
             document.add_u64(fields.edit, edit);
+        }
+        if let Some(parent) = self.parent {
+            document.add_u64(fields.parent, parent);
         }
         document.add_i64(fields.time, original.time_us);
         if original.has_file {

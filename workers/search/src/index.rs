@@ -12,7 +12,7 @@ use hansard_domain::{RoomId, ShardId};
 use tantivy::collector::TopDocs;
 use tantivy::indexer::{IndexWriterOptions, LogMergePolicy};
 use tantivy::query::{BooleanQuery, Occur, Query, TermQuery, TermSetQuery};
-use tantivy::schema::{IndexRecordOption, Value};
+use tantivy::schema::{Field, IndexRecordOption, Value};
 use tantivy::{IndexReader, IndexWriter, ReloadPolicy, TantivyDocument, TantivyError, Term};
 
 use crate::documents::{Fields, Original, TextVersion, erased_seqs};
@@ -220,17 +220,21 @@ impl Index {
 
     /// Returns a query for all versions of the messages with these seqs, and for the edits with these seqs.
     pub(crate) fn texts(&self, room: RoomId, seqs: &[u64]) -> BooleanQuery {
+        self.with_seqs(room, &[self.fields.seq, self.fields.edit], seqs)
+    }
+
+    fn with_seqs(&self, room: RoomId, fields: &[Field], seqs: &[u64]) -> BooleanQuery {
         let in_room =
             TermQuery::new(Term::from_field_bytes(self.fields.room, room.as_bytes()), IndexRecordOption::Basic);
-        let Fields { seq: message, edit, .. } = self.fields;
-        let terms = seqs.iter().flat_map(|seq| [message, edit].map(|field| Term::from_field_u64(field, *seq)));
+        let terms = seqs.iter().flat_map(|seq| fields.iter().map(|field| Term::from_field_u64(*field, *seq)));
         let at = TermSetQuery::new(terms);
         let both: [(Occur, Box<dyn Query>); 2] = [(Occur::Must, Box::new(in_room)), (Occur::Must, Box::new(at))];
         BooleanQuery::new(both.into())
     }
 
     fn delete(&self, state: &mut State, room: RoomId, seqs: &[u64]) -> Result<(), SearchError> {
-        state.writer.delete_query(Box::new(self.texts(room, seqs)))?;
+        let Fields { seq, edit, parent, .. } = self.fields;
+        state.writer.delete_query(Box::new(self.with_seqs(room, &[seq, edit, parent], seqs)))?;
         state.deleted_since.get_or_insert_with(Instant::now);
         self.mark_uncommitted(state);
         Ok(())

@@ -57,6 +57,25 @@ fn find(index: &Index, audience: &Audience, search: &Search) -> Vec<(u8, u64)> {
     found.iter().map(|found| (found.room.as_bytes()[0], found.seq)).collect()
 }
 
+// Promise erased-is-gone.
+#[test]
+fn only_auditors_find_a_preview_until_its_message_is_erased() {
+    let folder = tempfile::tempdir().unwrap();
+    let (index, mut record) = (Index::open(folder.path(), "c").unwrap(), Record::default());
+    record.post(OPS, ANN, "https://a.example");
+    let preview = Content { previews: Some("https://a.example\nMerger\n\n".into()), ..Content::default() };
+    let header = record.add(Kind::LinkPreview, OPS, PersonId::SYSTEM, &preview);
+    (header.person, header.target) = (Some(ANN), Some(1));
+    record.add(Kind::Erased, OPS, BOB, &Content { gone: Some("1".into()), ..Content::default() });
+    let audit = SearchQuery { is_audit: true, ..SearchQuery::read(&search(&["merger"])).unwrap() };
+    for (entries, hits) in record.entries.chunks(2).zip([1, 0]) {
+        index.add(SHARD, entries).unwrap();
+        index.commit().unwrap();
+        assert_eq!(index.find(&audit, &all_rooms(), 10).unwrap().len(), hits);
+        assert_eq!(find(&index, &all_rooms(), &search(&["merger"])), []);
+    }
+}
+
 // Promise sent-when-due.
 #[test]
 fn only_auditors_find_scheduled_text_until_erased() {
