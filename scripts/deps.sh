@@ -94,6 +94,8 @@ check() { # GROUP...
             need fonts-inter has_font 'Inter-Regular.*'
             need fonts-dejavu-core has_font DejaVuSansMono.ttf
             need fonts-noto-color-emoji has_font NotoColorEmoji.ttf
+            # An independent source of one-time codes.
+            need oathtool has oathtool
             # Counts instructions.
             need valgrind has valgrind
             # Shifts the clock in tests that would otherwise wait for a week.

@@ -1,6 +1,6 @@
-const CACHE = 'hansard-' + "4103869f2e16";
-const FILES = ["/","/icon.svg","/assets/common-IgRMJFni.js","/assets/common-hWMwlbz6.js","/assets/files-B2tUvC1L.js","/assets/index-D4mpkTWg.js","/assets/opening-Cg9Dy3Em.css","/assets/worker-Dyd_4a4t.js"];
-const WORDS = {"de":["/assets/words-de-C200dnKk.js"],"en":["/assets/words-en-DYSA97cC.js"]};
+const CACHE = 'hansard-' + "81caa6094154";
+const FILES = ["/","/icon.svg","/assets/common-Djd84eX6.js","/assets/common-ez2N6u3a.js","/assets/files-CySkBEYb.js","/assets/index-Bl91-ouj.js","/assets/opening-Cg9Dy3Em.css","/assets/worker-Dfp-74vK.js"];
+const WORDS = {"de":["/assets/words-de-Db2_pTg6.js"],"en":["/assets/words-en-D_Y6eXGU.js"]};
 const PRECACHED = [...FILES, ...(WORDS[location.search.slice(1)] ?? Object.values(WORDS).flat())];
 const TIMEOUT_MS = 4000;
 const ANY = { ignoreVary: true };

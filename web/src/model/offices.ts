@@ -8,6 +8,7 @@ const REVOKING = new Set([
   'EndCredential',
   'EndScope',
   'MakeRoomPrivate',
+  'OffboardPerson',
   'RemoveMember',
   'SetAccountEnd',
   'SetBotOwner',

@@ -2,14 +2,15 @@
 // the URL fragment, which browsers do not send to servers.
 import type { VNode } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
-import { faultOf } from '../session/fault.ts';
+import { faultOf, Refused } from '../session/fault.ts';
 import { addPasskey, hasPasskeys } from './passkey.ts';
 import { showError } from './room/actions.ts';
 import { textOf } from './room/open-room.ts';
 import { navigate } from './route.ts';
+import { type Challenge, SecondFactor } from './second-factor/lazy.ts';
 import { beginSignedIn } from './session.ts';
 import { Card } from './sign-in.tsx';
-import { readMethodsAtPublicOrigin } from './sign-in-methods.ts';
+import { post, readMethodsAtPublicOrigin } from './sign-in-methods.ts';
 import { Loading } from './ui/states.tsx';
 import { t } from './words.ts';
 
@@ -27,7 +28,8 @@ export function Join(): VNode {
   const [fault, setFault] = useState('');
   const [mayPasskey, setMayPasskey] = useState(false);
   const [byPasskey, setByPasskey] = useState(false);
-  const headers = { authorization: `Bearer ${secret}`, 'content-type': 'application/json' };
+  const [challenge, setChallenge] = useState<Challenge>();
+  const headers = { authorization: `Bearer ${secret}` };
   useEffect(() => {
     fetch('/v1/invitation', { headers }).then(
       async response => {
@@ -42,25 +44,48 @@ export function Join(): VNode {
     );
   }, [secret]);
 
+  const enter = async (account: string): Promise<void> => {
+    const isMade = !byPasskey || (await makePasskey(account));
+    beginSignedIn();
+    navigate(isMade ? '/' : '/settings', true);
+  };
   const submit = async (event: SubmitEvent): Promise<void> => {
     event.preventDefault();
     const form = new FormData(event.currentTarget as HTMLFormElement);
-    const [user_name, name, password] = ['user_name', 'name', 'password'].map(field => String(form.get(field) ?? ''));
+    const [account = '', name, password] = ['user_name', 'name', 'password'].map(field =>
+      String(form.get(field) ?? ''),
+    );
+    const accept = (proof: object): Promise<Response> =>
+      post('/v1/invitation', { user_name: account, name, password, ...proof }, headers);
+    // If the policy requires a second factor, the invitation only sets the password.
+    const signIn = (proof: object): Promise<Response> =>
+      post('/v1/sign-in/password', { name: account, password, ...proof });
     try {
-      const body = JSON.stringify({ user_name, name, password });
-      const response = await fetch('/v1/invitation', { method: 'POST', headers, body });
-      if (!response.ok) return setFault(await messageIn(response));
-      const isMade = !byPasskey || (await makePasskey(user_name));
-      beginSignedIn();
-      navigate(isMade ? '/' : '/settings', true);
-    } catch {
-      setFault(t('no-network'));
+      await accept({});
+      await enter(account);
+    } catch (error) {
+      if (!(error instanceof Refused)) return setFault(t('no-network'));
+      const { reason, secret } = error.fault;
+      if (reason.startsWith('SECOND_FACTOR')) setChallenge({ account, secret, send: secret ? signIn : accept });
+      else setFault(textOf(error.fault) || t('sign-in-failed'));
     }
   };
 
   if (!invited) return fault ? <Card title={t('invitation-over')}>{<p class="quiet">{fault}</p>}</Card> : <Loading />;
+  const title = t('join-company', { company: invited.company || 'Hansard' });
+  if (challenge) {
+    return (
+      <Card title={title}>
+        <SecondFactor
+          {...challenge}
+          onDone={() => void enter(challenge.account)}
+          onCancel={() => location.assign('/')}
+        />
+      </Card>
+    );
+  }
   return (
-    <Card title={t('join-company', { company: invited.company || 'Hansard' })}>
+    <Card title={title}>
       <form class="fields" onSubmit={event => void submit(event)}>
         <label>
           {t('profile-name')}

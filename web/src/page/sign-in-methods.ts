@@ -61,8 +61,8 @@ export async function callWithoutSession<Result>(method: string, body: object): 
 }
 
 /** Posts JSON to the router that served the page. Throws `Refused` on an error status. */
-export async function post(path: string, body: object): Promise<Response> {
-  const headers = { 'content-type': 'application/json' };
+export async function post(path: string, body: object, more: object = {}): Promise<Response> {
+  const headers = { 'content-type': 'application/json', ...more };
   const response = await fetch(path, { method: 'POST', headers, body: JSON.stringify(body) });
   if (!response.ok) throw new Refused(faultOf(await response.json().catch(() => undefined)));
   return response;

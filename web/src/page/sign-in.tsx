@@ -4,6 +4,7 @@ import { useEffect, useState } from 'preact/hooks';
 import { PERMISSION_DENIED, Refused } from '../session/fault.ts';
 import { hasPasskeys, signInByPasskey } from './passkey.ts';
 import { messageOf, textOf } from './room/open-room.ts';
+import { type Challenge, SecondFactor } from './second-factor/lazy.ts';
 import { beginSignedIn, signInFault } from './session.ts';
 import { branding, post, readMethodsAtPublicOrigin, type SignInMethods } from './sign-in-methods.ts';
 import { Logo } from './ui/logo.tsx';
@@ -11,12 +12,24 @@ import { Loading } from './ui/states.tsx';
 import { t } from './words.ts';
 
 /** Signs in and starts the session. Returns an error message, or an empty string on success. */
-async function signIn(path: string, body: object): Promise<string> {
+async function signIn(
+  path: string,
+  body: { name: string; password?: string },
+  onChallenge?: (challenge: Challenge) => void,
+): Promise<string> {
   try {
     await post(path, body);
     beginSignedIn();
     return '';
   } catch (error) {
+    if (error instanceof Refused && error.fault.reason.startsWith('SECOND_FACTOR')) {
+      onChallenge?.({
+        account: body.name,
+        secret: error.fault.secret,
+        send: proof => post(path, { ...body, ...proof }),
+      });
+      return '';
+    }
     return error instanceof Refused ? textOf(error.fault) || t('sign-in-failed') : t('no-network');
   }
 }
@@ -41,6 +54,7 @@ export function SignIn(): VNode {
   const [methods, setMethods] = useState<SignInMethods | 'unreachable'>();
   const [attempt, setAttempt] = useState(0);
   const [fault, setFault] = useState('');
+  const [challenge, setChallenge] = useState<Challenge>();
   useEffect(() => {
     readMethodsAtPublicOrigin().then(setMethods, () => setMethods('unreachable'));
   }, [attempt]);
@@ -55,9 +69,17 @@ export function SignIn(): VNode {
       </Card>
     );
   }
+  const title = t('sign-in-to', { company: methods.company || 'Hansard' });
+  if (challenge) {
+    return (
+      <Card title={title}>
+        <SecondFactor {...challenge} onDone={beginSignedIn} onCancel={() => setChallenge(undefined)} />
+      </Card>
+    );
+  }
   const ended = signInFault.value;
   return (
-    <Card title={t('sign-in-to', { company: methods.company || 'Hansard' })}>
+    <Card title={title}>
       {ended?.reason && <p class="quiet">{ended.code === PERMISSION_DENIED ? textOf(ended) : t('session-ended')}</p>}
       {fault && (
         <p class="fault" role="alert">
@@ -96,7 +118,9 @@ export function SignIn(): VNode {
           {t('by-passkey')}
         </button>
       )}
-      {(methods.password || methods.ldap) && <Password onFault={setFault} />}
+      {(methods.password || methods.ldap) && (
+        <Password onSubmit={body => signIn('/v1/sign-in/password', body, setChallenge).then(setFault)} />
+      )}
       {!methods.oidc && !methods.password && !methods.ldap && !methods.demo?.length && (
         <p class="quiet">{t('no-way-in')}</p>
       )}
@@ -104,13 +128,13 @@ export function SignIn(): VNode {
   );
 }
 
-function Password({ onFault }: { onFault: (message: string) => void }): VNode {
+function Password({ onSubmit }: { onSubmit: (body: { name: string; password: string }) => Promise<void> }): VNode {
   const [isBusy, setBusy] = useState(false);
   const submit = async (event: SubmitEvent): Promise<void> => {
     event.preventDefault();
     const form = new FormData(event.currentTarget as HTMLFormElement);
     setBusy(true);
-    onFault(await signIn('/v1/sign-in/password', { name: form.get('name'), password: form.get('password') }));
+    await onSubmit({ name: String(form.get('name')), password: String(form.get('password')) });
     setBusy(false);
   };
   return (

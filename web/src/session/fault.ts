@@ -8,6 +8,8 @@ export interface Fault {
   message: string;
   /** The note of the policy rule that refused the request. */
   note?: string;
+  /** The secret for a second factor that the user must set up. */
+  secret?: string;
   /** The delay before a retry, in milliseconds. */
   after?: number;
 }
@@ -29,8 +31,9 @@ export function faultOf(status: StatusJson | undefined): Fault {
   const fault: Fault = { code: status?.code ?? 2, reason: '', message: status?.message ?? '' };
   for (const detail of (status?.details ?? []) as Record<string, unknown>[]) {
     if (typeof detail.reason === 'string') fault.reason = detail.reason;
-    const { note } = (detail.metadata ?? {}) as Record<string, string>;
+    const { note, totp_secret } = (detail.metadata ?? {}) as Record<string, string>;
     if (note) fault.note = note;
+    if (totp_secret) fault.secret = totp_secret;
     if (typeof detail.retryDelay === 'string') fault.after = milliseconds(detail.retryDelay);
   }
   return fault;

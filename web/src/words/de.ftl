@@ -240,7 +240,10 @@ event-joined = { $who } ist beigetreten
 event-left = { $who } hat den Raum verlassen
 event-invited = { $who } hat { $whom } hinzugefügt
 event-removed = { $who } hat { $whom } entfernt
-event-parted = { $whom } wurde aufgrund der Unternehmensrichtlinie aus diesem Raum entfernt
+event-parted = { $cause ->
+        [owner] { $whom } wurde mit seinem Besitzer aus diesem Raum entfernt
+       *[other] { $whom } wurde aufgrund der Unternehmensrichtlinie aus diesem Raum entfernt
+    }
 event-role = { $role ->
         [ROLE_OWNER] { $who } hat { $whom } zum Besitzer gemacht
         [ROLE_GUEST] { $who } hat { $whom } zum Gast gemacht

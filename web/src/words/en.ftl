@@ -240,7 +240,10 @@ event-joined = { $who } joined
 event-left = { $who } left
 event-invited = { $who } added { $whom }
 event-removed = { $who } removed { $whom }
-event-parted = { $whom } was removed from this room by company policy
+event-parted = { $cause ->
+        [owner] { $whom } was removed from this room with its owner
+       *[other] { $whom } was removed from this room by company policy
+    }
 event-role = { $role ->
         [ROLE_OWNER] { $who } made { $whom } an owner
         [ROLE_GUEST] { $who } made { $whom } a guest

@@ -3,6 +3,7 @@
 // Promise members-only.
 
 import assert from 'node:assert/strict';
+import { execFileSync } from 'node:child_process';
 import { test } from 'node:test';
 import type { Page } from 'playwright-core';
 import type { Cluster } from './cluster.ts';
@@ -127,6 +128,26 @@ export function signIn(world: () => { cluster: Cluster; people: People }): void 
       await ida.getByRole('alert').getByText('incorrect user name or password').waitFor();
       await ida.getByLabel('Password').fill('a sentence to remember');
       await ida.getByRole('button', { name: 'Sign in', exact: true }).click();
+      await ida.getByRole('button', { name: 'Ida', exact: true }).waitFor();
+      await ida.goto('/settings');
+      await ida.getByRole('button', { name: 'Set up authenticator app' }).click();
+      const secret = await ida.getByRole('dialog').locator('pre').innerText();
+      const enterCode = async (code: string): Promise<void> => {
+        await ida.getByLabel('Code', { exact: true }).fill(code);
+        await ida.getByRole('button', { name: 'Verify' }).click();
+      };
+      const code = execFileSync('oathtool', ['--totp', '--base32', secret], { encoding: 'utf8' }).trim();
+      await enterCode(code);
+      await ida.getByText('Keep these recovery codes').waitFor();
+      const [recoveryCode = ''] = (await ida.getByRole('dialog').locator('pre').innerText()).split('\n');
+      await ida.getByRole('button', { name: 'I have saved the codes' }).click();
+      await signOut(ida, 'Ida');
+      await ida.getByLabel('User name or e-mail').fill('ida@example.com');
+      await ida.getByLabel('Password').fill('a sentence to remember');
+      await ida.getByRole('button', { name: 'Sign in', exact: true }).click();
+      await enterCode(code);
+      await ida.getByRole('alert').getByText('already used').waitFor();
+      await enterCode(recoveryCode);
       await ida.getByRole('button', { name: 'Ida', exact: true }).waitFor();
       // A user who accepts an invitation while another user is signed in gets a session for the new account.
       await ida.goto(forKim);

@@ -70,6 +70,40 @@ export function webhooks(world: () => { cluster: Cluster; people: People }): voi
     await wanda.context().close();
   });
 
+  test('an operator offboards a user, and a room owner adopts their webhook', async () => {
+    const { cluster, people } = world();
+    const room = await cluster.createRoom('builds', ['wanda']);
+    await cluster.call('wanda', 'RoomService/InviteMember', {
+      room,
+      person: await cluster.personId('lorna'),
+      role: 'ROLE_OWNER',
+    });
+    await cluster.call('lorna', 'PersonService/SetProfile', { name: 'Lorna' });
+    await cluster.call('lorna', 'HookService/CreateHook', {
+      room,
+      kind: 'HOOK_KIND_INCOMING',
+      name: 'Builds',
+      secretHash: Buffer.alloc(32, 1).toString('base64'),
+    });
+    const alice = await people.openAs('alice', { path: '/people' });
+    await alice.getByRole('main').getByRole('searchbox').fill('lorna');
+    await alice.getByRole('button', { name: 'Lorna' }).click();
+    await alice.locator(':popover-open').getByText('Offboard').click();
+    await alice.getByRole('dialog').getByText('Incoming webhook: Builds').waitFor();
+    await button(alice.getByRole('dialog'), 'Offboard').click();
+    await alice.getByText('the offboarding is recorded').waitFor();
+    await alice.context().close();
+
+    const wanda = await people.openAs('wanda', { path: `/rooms/${room}`, permissions });
+    const warning = (await openWebhooks(wanda)).getByText('Its creator has left');
+    await warning.waitFor();
+    await choose(wanda, 'Builds', 'Adopt');
+    await button(wanda.getByRole('dialog'), 'Adopt').click();
+    assert.equal(await post(await copySecret(wanda, 'Webhook URL'), 'Green'), 200);
+    await warning.waitFor({ state: 'detached' });
+    await wanda.context().close();
+  });
+
   test('a slash command of a webhook needs an allowed target, and resumes after a failure', async context => {
     const { cluster, people } = world();
     let [secret, isGone] = ['', true];

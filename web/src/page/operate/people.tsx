@@ -11,7 +11,7 @@ import { findPeople, loadAllPeople } from '../directory.ts';
 import { showError } from '../room/actions.ts';
 import { canGenerateSecrets } from '../secret.ts';
 import { hasRecord, isOperator, readRoles } from '../server.ts';
-import { cachePeople, me, personOf, question, request } from '../session.ts';
+import { cachePeople, level, me, personOf, question, request } from '../session.ts';
 import { Avatar, Outsider } from '../ui/avatar.tsx';
 import { isImported, nameOf } from '../ui/name.ts';
 import { Page } from '../ui/page.tsx';
@@ -23,6 +23,7 @@ import { ChangeExpiry } from './account-end.tsx';
 import { ApprovalRequests } from './approvals.tsx';
 import { OverallState } from './health.tsx';
 import { Invite } from './invite.tsx';
+import { Offboard } from './offboard.tsx';
 import { Ownerless } from './ownerless.tsx';
 import { ChangeZone } from './zone.tsx';
 
@@ -133,8 +134,10 @@ function PersonLine({ id, ends, isGuest }: LineProps): VNode | null {
   const person = personOf(id).value;
   const [isMoving, setMoving] = useState(false);
   const [isEnding, setEnding] = useState(false);
+  const [isLeaving, setLeaving] = useState(false);
   if (!person) return null;
   const { title, office, email, inactive, operator, recordsOfficer, bot } = person;
+  const mayOffboard = !bot && level.value >= 5;
   const setActive = (active: boolean): void => {
     request<{ person: PersonJson }>('AccountService/SetPersonActive', { person: id, active }).then(
       response => cachePeople([response.person]),
@@ -198,15 +201,23 @@ function PersonLine({ id, ends, isGuest }: LineProps): VNode | null {
                 {!operator && !recordsOfficer && !inactive && (
                   <MenuItem onClick={then(() => setEnding(true))}>{t('change-account-end')}</MenuItem>
                 )}
-                <MenuItem danger={!inactive} onClick={then(() => (inactive ? setActive(true) : confirmLockOut()))}>
-                  {t(inactive ? 'let-in' : 'lock-out')}
-                </MenuItem>
+                {mayOffboard && (
+                  <MenuItem danger={!inactive} onClick={then(() => setLeaving(true))}>
+                    {t('offboard')}
+                  </MenuItem>
+                )}
+                {(inactive || !mayOffboard) && (
+                  <MenuItem danger={!inactive} onClick={then(() => (inactive ? setActive(true) : confirmLockOut()))}>
+                    {t(inactive ? 'let-in' : 'lock-out')}
+                  </MenuItem>
+                )}
               </>
             );
           }}
         </Popup>
       )}
       {isMoving && <ChangeZone person={person} onClose={() => setMoving(false)} />}
+      {isLeaving && <Offboard person={person} onClose={() => setLeaving(false)} />}
       {isEnding && <ChangeExpiry person={person} onClose={() => setEnding(false)} />}
     </li>
   );

@@ -59,6 +59,7 @@ export function SystemLine({ entry, isActive, isContinuation }: Props): VNode {
     named: event.topic ? 'yes' : 'no',
     why: event.reason || event.fileVerdict?.found || '',
     kind,
+    cause: event.reason?.startsWith('its owner') ? 'owner' : '',
     gap: entry.gap?.reason ?? '',
     gone: event.goneSeqs?.length ?? 0,
     direct: event.visibility === 'VISIBILITY_DIRECT' || !event.name ? 'yes' : 'no',

@@ -6,10 +6,11 @@ import { dayInSentence, utcDayInSentence } from '../../model/time.ts';
 import { hasPasskeys } from '../passkey.ts';
 import { showError } from '../room/actions.ts';
 import { canGenerateSecrets } from '../secret.ts';
-import { call, loadOffices, request, signOut } from '../session.ts';
+import { call, level, loadOffices, request, signOut } from '../session.ts';
 import { post, readSignInMethods, type SignInMethods } from '../sign-in-methods.ts';
 import { t } from '../words.ts';
 import { NewPasskey } from './new-passkey.tsx';
+import { NewSecondFactor } from './new-second-factor.tsx';
 import { NewToken } from './new-token.tsx';
 import { ChangePassword } from './password.tsx';
 
@@ -30,6 +31,7 @@ export function Credentials(): VNode {
       <div class="buttons">
         {(methods.password || methods.passkey) && <ChangePassword onDone={reload} />}
         {methods.passkey && hasPasskeys && <NewPasskey onDone={reload} />}
+        {(methods.password || methods.ldap) && level.value >= 5 && <NewSecondFactor onDone={reload} />}
         {canGenerateSecrets && <NewToken person="" onDone={reload} />}
         <button type="button" class="button" onClick={endAll}>
           {t('sign-out-everywhere')}

@@ -1,8 +1,9 @@
-// The forms that create, rotate, resume and revoke a webhook.
+// The forms that create, adopt, rotate, resume and revoke a webhook.
 import type { VNode } from 'preact';
 import { useState } from 'preact/hooks';
 import type { HookKindJson } from '../../gen/hansard/v1/event_pb.ts';
 import type { HookJson } from '../../gen/hansard/v1/hook_pb.ts';
+import { Refused } from '../../session/fault.ts';
 import { Form } from '../ui/form-dialog.tsx';
 import { t } from '../words.ts';
 import { writingExtras } from '../writing/lazy.ts';
@@ -83,6 +84,35 @@ export function CreateForm({ room, onDone, onCancel }: SecretProps & { room: str
           <small>{t('hook-mentions-text')}</small>
         </span>
       </label>
+    </Form>
+  );
+}
+
+/** Replaces a webhook whose creator has left by one of the user's own. */
+export function AdoptForm({ hook, onDone, onCancel }: SecretProps & { hook: HookJson }): VNode {
+  const [create, revoke] = [useChange('CreateHook'), useChange('RevokeHook')];
+  const submit = async (form: FormData): Promise<void> => {
+    const { room = '', kind = 'HOOK_KIND_INCOMING', name = '', command = '', allowMentions = false } = hook;
+    const own = { room, kind, name, command, allowMentions, url: String(form.get('url') ?? '').trim() };
+    const revokeOld = (): Promise<string> => revoke({ room, hook: hook.id });
+    // The old webhook goes last, so that a refusal changes nothing, unless it is itself the obstacle.
+    const secret = await create(own, own).catch(async (error: unknown) => {
+      if (!(error instanceof Refused && /COMMAND_TAKEN|TOO_MANY_HOOKS/.test(error.fault.reason))) throw error;
+      await revokeOld();
+      return create(own, own);
+    });
+    await revokeOld();
+    onDone(own, secret);
+  };
+  return (
+    <Form action={t('hook-adopt')} submit={submit} onCancel={onCancel}>
+      <p>{t(isIncoming(hook) ? 'hook-adopt-incoming' : 'hook-adopt-outgoing')}</p>
+      {!isIncoming(hook) && (
+        <label>
+          {t('hook-url')}
+          <input name="url" type="url" required autocomplete="off" defaultValue={hook.url} />
+        </label>
+      )}
     </Form>
   );
 }

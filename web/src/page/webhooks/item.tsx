@@ -8,7 +8,7 @@ import { nameOf, stripBidi } from '../ui/name.ts';
 import { MenuItem, Popup } from '../ui/popup.tsx';
 import { t } from '../words.ts';
 
-export type Action = 'rotate' | 'resume' | 'revoke';
+export type Action = 'adopt' | 'rotate' | 'resume' | 'revoke';
 
 export const nameOfHook = ({ name = '' }: HookJson): string => stripBidi(name);
 
@@ -28,6 +28,7 @@ export function Item({ hook, onAction }: Props): VNode {
   // An incoming webhook's URL posts as its creator's bot, so other owners cannot get one.
   const mayRotate = kind !== 'HOOK_KIND_INCOMING' || creator === me.value;
   const actions: Action[] = [
+    ...(canGenerateSecrets && hook.orphaned ? ['adopt' as const] : []),
     ...(RESUMABLE.includes(state ?? '') ? ['resume' as const] : []),
     ...(canGenerateSecrets && mayRotate ? ['rotate' as const] : []),
     'revoke',
@@ -45,7 +46,8 @@ export function Item({ hook, onAction }: Props): VNode {
           {t('hook-creator', { who: nameOf(personOf(creator).value), day: dateOf(Date.parse(created)) })}
           {hook.allowMentions && ` · ${t('hook-can-mention')}`}
         </small>
-        {state && !isActive && <small class="fault">{t('hook-advice', { state, host })}</small>}
+        {hook.orphaned && <small class="fault">{t('hook-orphaned')}</small>}
+        {state && !isActive && !hook.orphaned && <small class="fault">{t('hook-advice', { state, host })}</small>}
         {lastFailure && <Failure failure={lastFailure} />}
       </div>
       {onAction && (

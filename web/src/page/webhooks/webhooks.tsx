@@ -10,7 +10,7 @@ import { call } from '../session.ts';
 import { Dialog } from '../ui/dialog.tsx';
 import { Loading } from '../ui/states.tsx';
 import { loadTranslations, t } from '../words.ts';
-import { CreateForm, ResumeForm, RevokeForm, RotateForm } from './forms.tsx';
+import { AdoptForm, CreateForm, ResumeForm, RevokeForm, RotateForm } from './forms.tsx';
 import { type Action, Item, nameOfHook } from './item.tsx';
 import { ShownSecret } from './shown-secret.tsx';
 
@@ -52,6 +52,8 @@ export function Webhooks({ room }: { room: Room }): VNode {
     switch (step.kind) {
       case 'create':
         return <CreateForm room={room.id} onDone={showSecret} onCancel={close} />;
+      case 'adopt':
+        return <AdoptForm hook={step.hook} onDone={showSecret} onCancel={close} />;
       case 'rotate':
         return <RotateForm hook={step.hook} onDone={showSecret} onCancel={close} />;
       case 'resume':

@@ -187,9 +187,11 @@ credential = { $kind ->
         [CREDENTIAL_KIND_BROWSER] Browser
         [CREDENTIAL_KIND_PASSWORD] Passwort
         [CREDENTIAL_KIND_PASSKEY] Passkey
+        [CREDENTIAL_KIND_TOTP] Authenticator-App
         [CREDENTIAL_KIND_INVITATION] Einladung
        *[other] Token
     }
+add-second-factor = Authenticator-App einrichten
 last-used = zuletzt verwendet: { $day }
 sign-out-everywhere = Überall abmelden
 change-password = Passwort ändern

@@ -187,9 +187,11 @@ credential = { $kind ->
         [CREDENTIAL_KIND_BROWSER] Browser
         [CREDENTIAL_KIND_PASSWORD] Password
         [CREDENTIAL_KIND_PASSKEY] Passkey
+        [CREDENTIAL_KIND_TOTP] Authenticator app
         [CREDENTIAL_KIND_INVITATION] Invitation
        *[other] Token
     }
+add-second-factor = Set up authenticator app
 last-used = last used { $day }
 sign-out-everywhere = Sign out everywhere
 change-password = Change password

@@ -19,6 +19,40 @@ officer = Records Officer
 make-officer = Rolle „Records Officer“ zuweisen …
 take-officer = Rolle „Records Officer“ entziehen …
 lock-out = Deaktivieren
+offboard = Offboarding durchführen
+offboard-title = Offboarding für { $name } durchführen?
+offboarded = { $name } ist deaktiviert, und das Offboarding ist als Audit-Ereignis erfasst.
+offboard-incomplete = Diese Liste ist unvollständig. Die Deaktivierung gilt auch für die übrigen Einträge.
+offboard-item = { $kind ->
+        [SESSION] Browsersitzung
+        [TOKEN] Token
+        [SIGN_IN_METHODS] Anmeldemethoden
+        [INVITATION] Einladung
+        [PUSH_SUBSCRIPTIONS] Push-Abonnements
+        [SCHEDULED_MESSAGES] Geplante Nachrichten
+        [BOT] Bot
+        [GUEST_BOT] Bot eines Gasts
+        [DIRECTORY_TOKEN] SCIM-Token
+        [INCOMING_WEBHOOK] Eingehender Webhook
+        [OUTGOING_WEBHOOK] Ausgehender Webhook
+        [OWNED_ROOM] Raum ohne weiteren Besitzer
+       *[MEMBERSHIPS] Raummitgliedschaften
+    }
+offboard-effect = { $kind ->
+        [SESSION] Wird widerrufen.
+        [TOKEN] Wird widerrufen.
+        [SIGN_IN_METHODS] Werden abgelehnt, solange das Konto deaktiviert ist.
+        [INVITATION] Wird widerrufen.
+        [PUSH_SUBSCRIPTIONS] Werden gelöscht.
+        [SCHEDULED_MESSAGES] Werden nicht gesendet.
+        [BOT] Kann nur posten, bis er einen neuen Besitzer und neue Tokens hat.
+        [GUEST_BOT] Funktioniert nicht mehr.
+        [DIRECTORY_TOKEN] Funktioniert weiter. Ersetzen und widerrufen Sie es.
+        [INCOMING_WEBHOOK] Postet weiter, bis ein Raumbesitzer ihn übernimmt oder widerruft.
+        [OUTGOING_WEBHOOK] Erhält nichts, bis ein Raumbesitzer ihn übernimmt.
+        [OWNED_ROOM] Bleibt bestehen. Ein Operator kann einen neuen Besitzer bestimmen.
+       *[MEMBERSHIPS] Gewähren keinen Zugriff mehr. Die Nachrichten bleiben erhalten.
+    }
 lock-out-text = { $name } wird sofort überall abgemeldet und kann sich erst wieder anmelden, wenn ein Operator das Konto reaktiviert.
 let-in = Reaktivieren
 invite-person = Benutzer einladen
@@ -167,7 +201,7 @@ contact-last-day = Gültig bis
 
 ## Bots ohne Besitzer
 ownerless = Bots ohne Besitzer
-ownerless-text = Bisheriger Besitzer: { $name }. Der Bot kann weiterhin posten, aber keine Nachrichten lesen.
+ownerless-text = Bisheriger Besitzer: { $name }. Der Bot kann weiterhin posten, aber keine Nachrichten lesen. Ein Besitzerwechsel widerruft seine Tokens.
 ownerless-give = Besitzer zuweisen
 ownerless-whose = Neuen Besitzer für { $name } auswählen
 

@@ -19,6 +19,40 @@ officer = Records officer
 make-officer = Grant records officer role…
 take-officer = Revoke records officer role…
 lock-out = Deactivate
+offboard = Offboard
+offboard-title = Offboard { $name }?
+offboarded = { $name } is deactivated, and the offboarding is recorded as an audit event.
+offboard-incomplete = This list is incomplete. The deactivation also applies to the other items.
+offboard-item = { $kind ->
+        [SESSION] Browser session
+        [TOKEN] Token
+        [SIGN_IN_METHODS] Sign-in methods
+        [INVITATION] Invitation
+        [PUSH_SUBSCRIPTIONS] Push subscriptions
+        [SCHEDULED_MESSAGES] Scheduled messages
+        [BOT] Bot
+        [GUEST_BOT] Guest's bot
+        [DIRECTORY_TOKEN] SCIM token
+        [INCOMING_WEBHOOK] Incoming webhook
+        [OUTGOING_WEBHOOK] Outgoing webhook
+        [OWNED_ROOM] Room without another owner
+       *[MEMBERSHIPS] Room memberships
+    }
+offboard-effect = { $kind ->
+        [SESSION] Revoked.
+        [TOKEN] Revoked.
+        [SIGN_IN_METHODS] Refused while the account is deactivated.
+        [INVITATION] Revoked.
+        [PUSH_SUBSCRIPTIONS] Deleted.
+        [SCHEDULED_MESSAGES] Not sent.
+        [BOT] Can only post, until it has a new owner and new tokens.
+        [GUEST_BOT] Stops working.
+        [DIRECTORY_TOKEN] Keeps working. Replace it, and then revoke it.
+        [INCOMING_WEBHOOK] Keeps posting until a room owner adopts or revokes it.
+        [OUTGOING_WEBHOOK] Receives nothing until a room owner adopts it.
+        [OWNED_ROOM] Stays. An operator can name a new owner.
+       *[MEMBERSHIPS] Give no access. The messages stay.
+    }
 lock-out-text = { $name } will be signed out everywhere immediately, and can't sign in until an operator reactivates the account.
 let-in = Reactivate
 invite-person = Invite a user
@@ -167,7 +201,7 @@ contact-last-day = Valid until
 
 ## Bots without an owner
 ownerless = Bots without an owner
-ownerless-text = Previously owned by { $name }. This bot can still post, but can't read messages.
+ownerless-text = Previously owned by { $name }. This bot can still post, but can't read messages. Assigning an owner revokes its tokens.
 ownerless-give = Assign owner
 ownerless-whose = Select a new owner for { $name }
 

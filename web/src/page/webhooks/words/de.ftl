@@ -45,6 +45,7 @@ hook-failure = { $code ->
     }
 hook-manage = Webhook { $name } verwalten
 hook-action = { $action ->
+        [adopt] Übernehmen…
         [resume] Fortsetzen…
         [rotate] Secret erneuern…
        *[revoke] Widerrufen…
@@ -52,12 +53,17 @@ hook-action = { $action ->
 
 ## Dialoge
 hook-dialog = { $step ->
+        [adopt] { $name } übernehmen?
         [create] Webhook hinzufügen
         [rotate] Secret von { $name } erneuern?
         [resume] { $name } fortsetzen?
         [revoke] { $name } widerrufen?
        *[secret] { $name } verbinden
     }
+hook-adopt = Übernehmen
+hook-orphaned = Sein Ersteller ist nicht mehr dabei. Übernehmen oder widerrufen Sie ihn.
+hook-adopt-incoming = Der Webhook gehört dann Ihnen und erhält eine neue URL. Die alte URL funktioniert nicht mehr.
+hook-adopt-outgoing = Der Webhook gehört dann Ihnen und erhält ein neues Signatur-Secret. Neue Nachrichten gehen an diese URL. Prüfen Sie daher, wer sie kontrolliert.
 hook-type = Art
 hook-kind = { $kind ->
         [HOOK_KIND_OUTGOING] Ausgehender Webhook

@@ -45,6 +45,7 @@ hook-failure = { $code ->
     }
 hook-manage = Manage webhook { $name }
 hook-action = { $action ->
+        [adopt] Adopt…
         [resume] Resume…
         [rotate] Rotate secret…
        *[revoke] Revoke…
@@ -52,12 +53,17 @@ hook-action = { $action ->
 
 ## Dialogs
 hook-dialog = { $step ->
+        [adopt] Adopt { $name }?
         [create] Add webhook
         [rotate] Rotate the secret of { $name }?
         [resume] Resume { $name }?
         [revoke] Revoke { $name }?
        *[secret] Connect { $name }
     }
+hook-adopt = Adopt
+hook-orphaned = Its creator has left. Adopt it or revoke it.
+hook-adopt-incoming = The webhook becomes yours, and gets a new URL. The old URL stops working.
+hook-adopt-outgoing = The webhook becomes yours, and gets a new signing secret. New messages will be sent to this URL, so check who controls it.
 hook-type = Type
 hook-kind = { $kind ->
         [HOOK_KIND_OUTGOING] Outgoing webhook

@@ -1,1 +1,0 @@
-import{Ln as e}from"./common-hWMwlbz6.js";var t=t=>e(t).replace(/(^|[ -])\p{Ll}/gu,e=>e.toUpperCase());export{t};

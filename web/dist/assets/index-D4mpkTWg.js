@@ -1,1 +1,0 @@
-import{Ci as e,I as t,Ja as n,Si as r,Ti as i,Vt as a,co as o,dr as s,fi as c,kr as l,n as u,t as d,ui as f}from"./common-hWMwlbz6.js";var p=a.peek().language,m=r(p?[p]:navigator.languages);await i(m),l(sessionStorage.getItem(`hansard.token`)??void 0),addEventListener(`click`,c),n(),d(),t(),o(s(u,{}),document.body),navigator.serviceWorker?.register(f(e())).catch(()=>void 0);
