@@ -86,6 +86,9 @@ pub enum OpenError {
         what: String,
         source: io::Error,
     },
+    /// The data is intact, but this binary must not open it.
+    #[error(transparent)]
+    Library(EngineError),
     /// The state engine failed to open or to read.
     #[error("the state could not be opened: {0}. {advice}", advice = KEEP_AND_REJOIN)]
     Engine(#[from] EngineError),

@@ -54,6 +54,7 @@ pub(crate) fn open(options: &Options, seams: Seams) -> Result<Inner, OpenError> 
     let space = Arc::new(SpaceMonitor::new(Arc::clone(&disk), options, Arc::clone(&stats)));
     space.check()?;
 
+    crate::engine::library::check_version().map_err(OpenError::Library)?;
     let encryptor = Encryptor::open(&disk, options.keys.as_deref())?;
     if let Some(encryptor) = encryptor.as_ref().filter(|_| identity.level >= encryption::LEVEL) {
         encryptor.activate().map_err(OpenError::io("writing `SEALED`"))?;

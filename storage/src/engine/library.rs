@@ -3,7 +3,7 @@
 use super::EngineError;
 
 /// Refuses a shared library that can lose data.
-pub(super) fn check_version() -> Result<(), EngineError> {
+pub(crate) fn check_version() -> Result<(), EngineError> {
     match hansard_os::process::library_version("rocksdb") {
         Some(version) if is_unsafe(&version) => Err(EngineError(format!(
             "this binary uses RocksDB {version}, which can lose data after a read error; install RocksDB 8.7 or later \

@@ -2,7 +2,7 @@
 //!
 //! [`RocksEngine`] and [`SimEngine`] both pass the same model tests, which include crashes.
 
-mod library;
+pub(crate) mod library;
 mod pinned;
 mod reclaim;
 mod rocks;
