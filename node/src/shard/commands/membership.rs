@@ -1,7 +1,7 @@
 //! Proposes changes of membership together with their effects on the users' bots (ADR 54).
 
 use hansard_domain::meta::identity::principal_of;
-use hansard_domain::{Action, Outcome, PersonId, Refusal, Role, RoomId, read};
+use hansard_domain::{Action, Outcome, PersonId, Refusal, Role, RoomId, Visibility, read};
 use hansard_storage::StoreError;
 
 use crate::shard::error::{ProposeError, unreadable};
@@ -66,7 +66,8 @@ impl ShardHandle {
         Ok(outcome)
     }
 
-    /// Only a room owner can admit the bot of a removed user.
+    /// Only a room owner can admit the bot of a removed user. Nor can a bot use an invitation to a private room after
+    /// its owner has left.
     fn objection_to_bot(&self, actor: PersonId, action: Action) -> Result<Option<Refusal>, StoreError> {
         let (room, bot, refusal) = match action {
             Action::Join { room } => (room, actor, Refusal::Removed),
@@ -75,8 +76,13 @@ impl ShardHandle {
         };
         let (Some(meta), rows) = (self.people().meta()?, self.rows()) else { return Ok(None) };
         let owner = principal_of(&meta, bot)?;
-        let is_barred = owner != bot
-            && read::membership(&rows, room, owner)?.is_some_and(|owner| owner.removed)
+        if owner == bot {
+            return Ok(None);
+        }
+        let needs_owner =
+            bot == actor && read::room_state(&rows, room)?.is_some_and(|state| state.visibility != Visibility::Public);
+        let is_barred = read::membership(&rows, room, owner)?
+            .is_some_and(|owner| owner.removed || (needs_owner && owner.has_left()))
             && !read::membership(&rows, room, actor)?
                 .is_some_and(|actor| actor.is_current() && actor.role == Role::Owner);
         Ok(is_barred.then_some(refusal))
