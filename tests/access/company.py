@@ -1,0 +1,114 @@
+"""A one-node cluster with two operators, a SCIM directory and an information barrier."""
+
+import base64
+import hashlib
+import pathlib
+import secrets
+import sys
+import threading
+import time
+
+sys.path.append(str(pathlib.Path(__file__).resolve().parents[1] / "governance"))
+from cluster import HOOK_HOST, Cluster, Refused, wait
+
+__all__ = ["APPROVER", "HOOK_HOST", "OPERATOR", "Company", "Refused", "in_days", "new_secret", "wait"]
+
+OPERATOR, APPROVER = "alice", "approver"
+POLICY = f"""
+[segments.research]
+groups = ["Research"]
+
+[segments.trading]
+groups = ["Trading"]
+
+[[wall]]
+name = "Research and trading"
+between = ["research", "dmz"]
+and = ["trading"]
+
+[[content]]
+name = "Code names"
+words = ["project falcon"]
+answer = "refuse"
+
+[[webhook_targets]]
+host = "{HOOK_HOST}"
+"""
+
+
+def in_days(days):
+    return time.strftime("%Y-%m-%dT%H:%M:%SZ", time.gmtime(time.time() + days * 86_400))
+
+
+def new_secret():
+    """Returns a random secret, its form as a token, and its hash."""
+    secret = secrets.token_bytes(32)
+    token = "hansard_" + base64.urlsafe_b64encode(secret).decode().rstrip("=")
+    return secret, token, base64.b64encode(hashlib.sha256(secret).digest()).decode()
+
+
+class Company(Cluster):
+    def __init__(self, hansard, data):
+        super().__init__(hansard, data, scanner_port=0)
+        self.options = ("--nodes=1", "--routers=1", "--shards=2", "--no-push", "--no-webhooks", "--no-search")
+        self.scim_deactivations = threading.Semaphore(8)
+
+    def set_up(self):
+        self.set_token(
+            APPROVER, self.command("token", "issue", "--subject", APPROVER, "--role=operator", "--data", self.data)
+        )
+        self.id(APPROVER)
+        bot = self.call(OPERATOR, "CreateBot", name="Directory")["person"]["id"]
+        self.set_token("directory", self.create_token(OPERATOR, bot, "provision"))
+        self.groups = {
+            name: self.scim("POST", "Groups", {"displayName": name})["id"] for name in ("Research", "Trading")
+        }
+        self.activate_policy()
+
+    def activate_policy(self, settings=""):
+        self.call(APPROVER, "ConfirmAct", id=self.call(OPERATOR, "ProposePolicy", text=settings + POLICY)["act"]["id"])
+        self.settle()
+
+    def hire(self, name):
+        return self.scim("POST", "Users", {"userName": f"{name}@example.com", "externalId": name, "displayName": name})[
+            "id"
+        ]
+
+    def patch(self, resource, **operation):
+        self.scim(
+            "PATCH", resource, {"schemas": ["urn:ietf:params:scim:api:messages:2.0:PatchOp"], "Operations": [operation]}
+        )
+
+    def create_token(self, owner, account, scope="chat"):
+        """Returns the token, which also serves as the name of a caller."""
+        _, token, digest = new_secret()
+        self.call(
+            owner, "CreateToken", person=account, label="test", scopes=[scope], secretHash=digest, expires=in_days(1)
+        )
+        self.set_token(token, token)
+        return token
+
+    def create_hook(self, owner, room, name, url=""):
+        """Returns the webhook's id and, if it is incoming, its path."""
+        secret, _, digest = new_secret()
+        kind = (
+            {"kind": "HOOK_KIND_OUTGOING", "signingSecret": digest}
+            if url
+            else {"kind": "HOOK_KIND_INCOMING", "secretHash": digest}
+        )
+        return self.call(owner, "CreateHook", room=room, name=name, url=url, **kind)["hook"][
+            "id"
+        ], f"/hooks/{room}{secret.hex()}"
+
+    def create_room(self, owner, visibility="PRIVATE"):
+        return self.call(owner, "CreateRoom", name=secrets.token_hex(4), visibility=f"VISIBILITY_{visibility}")["room"][
+            "id"
+        ]
+
+    def refusal(self, caller, method, **body):
+        """Returns the reason for which a call is refused, or an empty string."""
+        try:
+            self.call(caller, method, **body)
+        except Refused as refused:
+            return refused.reason
+        return ""
