@@ -51,7 +51,8 @@ pub const LEVELS: &[Level] = &[
         release: Release { major: 0, minor: 5 },
         summary: "layout changes that can be cancelled or undone; homes and sites of named shards; shards that are \
              declared lost; backups of reachable shards; restores that keep offices and homes; \
-                  offboarding; second factors; former groups and zones in information barriers",
+                  offboarding; second factors; former groups and zones in information barriers; holds on \
+                  groups; recorded webhook URLs and link fetches; authors of imported topics",
     },
     // The next level goes here. Its features either say `since 6` in their table, or check the current level.
 ];
@@ -204,7 +205,8 @@ pub const RESTORED_HOMES: u64 = 5;
 /// office can be closed.
 pub const REVERSIBLE_LAYOUT: u64 = 5;
 
-/// The first level at which delegated credentials end with their source, and `meta` keeps users' former groups and zones.
+/// The first level at which delegated credentials end with their source, and `meta` keeps users' former groups and
+/// zones.
 pub const WITHDRAWN_ACCESS: u64 = 5;
 
 /// The first level with a second factor for passwords.

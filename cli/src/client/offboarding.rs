@@ -52,7 +52,8 @@ fn describe(kind: Kind) -> (&'static str, &'static str) {
     }
 }
 
-/// Names what keeps working after a deactivation. An older cluster cannot list that, and the deactivation is done anyway.
+/// Names what keeps working after a deactivation. An older cluster cannot list that, and the deactivation is done
+/// anyway.
 pub(super) async fn note_remaining(client: &Client, person: &str) {
     for item in client.offboard(person, true).await.unwrap_or_default().items {
         if matches!(item.kind(), Kind::Bot | Kind::DirectoryToken | Kind::IncomingWebhook) {

@@ -45,9 +45,9 @@ pub fn forms(text: &str) -> impl Iterator<Item = Cow<'_, str>> {
     std::iter::once(Cow::Borrowed(text)).chain(others.into_iter().map(Cow::Owned))
 }
 
-/// Up to sixteen variants of a text: without invisible characters, also without escapes or without Markdown and repeated
-/// whitespace, the same in display order and after decoding, and any hidden ASCII. Each character keeps its tag, such as
-/// its position in the original.
+/// Up to sixteen variants of a text: without invisible characters, also without escapes or without Markdown and
+/// repeated whitespace, the same in display order and after decoding, and any hidden ASCII. Each character keeps its
+/// tag, such as its position in the original.
 pub fn variants<T: Clone>(chars: &[(char, T)]) -> Vec<Vec<(char, T)>> {
     let displayed = chars.iter().any(|(c, _)| *c == RIGHT_TO_LEFT_OVERRIDE).then(|| in_display_order(chars));
     let (decoded, mut all) = (escapes::decode(chars), Vec::new());

@@ -103,8 +103,8 @@ pub fn all_memberships<R: Rows>(rows: &R, id: RoomId) -> Result<Memberships, R::
 /// The maximum number of entries that [`was_any_present`] reads.
 const MAX_SEARCHED_ENTRIES: usize = 100_000;
 
-/// Whether any of these users was in the room before the time that is given for them. The answer is also yes if the room
-/// is too large to rule that out.
+/// Whether any of these users was in the room before the time that is given for them. The answer is also yes if the
+/// room is too large to rule that out.
 pub fn was_any_present<R: Rows>(rows: &R, id: RoomId, users: &BTreeMap<PersonId, i64>) -> Result<bool, R::Error> {
     for (user, until_us) in users {
         let Some(member) = super::member(rows, id, *user)? else { continue };

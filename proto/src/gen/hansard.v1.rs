@@ -1170,8 +1170,8 @@ pub struct Reply {
     /// The call's id.
     #[prost(uint64, tag = "1")]
     pub id: u64,
-    /// True if the call made a change that is stored at only one site so far. Repeat it with the same request id until this
-    /// is false. Plain gRPC and HTTP calls get the header `hansard-provisional: true` instead.
+    /// True if the call made a change that is stored at only one site so far. Repeat it with the same request id until
+    /// this is false. Plain gRPC and HTTP calls get the header `hansard-provisional: true` instead.
     #[prost(bool, tag = "4")]
     pub provisional: bool,
     /// The outcome.
@@ -14373,7 +14373,7 @@ pub struct ImportRoomRequest {
     /// The user who created and named the conversation. Absent if the export does not say.
     #[prost(message, optional, tag = "10")]
     pub creator: ::core::option::Option<ImportedAuthor>,
-    /// At most 2 topics with their authors. The room shows the last. From feature level 5, they are used instead of `topic`.
+    /// At most 2 topics with their authors. The room shows the last. From feature level 5, they replace `topic`.
     #[prost(message, repeated, tag = "11")]
     pub topics: ::prost::alloc::vec::Vec<ImportedTopic>,
 }

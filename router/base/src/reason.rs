@@ -43,7 +43,8 @@ pub const BOOK_INVALID: &str = "BOOK_INVALID";
 pub const BAD_PASSWORD: &str = "BAD_PASSWORD";
 /// A sign-in was refused: the password, passkey or invitation is wrong, expired or already used.
 pub const SIGN_IN_REFUSED: &str = "SIGN_IN_REFUSED";
-/// The password is right, but the account also needs a valid, unused code from its authenticator app or a recovery code.
+/// The password is right, but the account also needs a valid, unused code from its authenticator app or a recovery
+/// code.
 pub const SECOND_FACTOR_REQUIRED: &str = "SECOND_FACTOR_REQUIRED";
 /// The password is right, but the policy requires a second factor, which the user must set up now.
 pub const SECOND_FACTOR_SETUP: &str = "SECOND_FACTOR_SETUP";

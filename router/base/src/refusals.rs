@@ -78,7 +78,8 @@ impl Refusals {
         Self { waiting: Mutex::default(), clock, entropy, metrics }
     }
 
-    /// Runs a request's handler, and records its refusal unless a node has. Also returns whether a change is provisional.
+    /// Runs a request's handler, and records its refusal unless a node has. Also returns whether a change is
+    /// provisional.
     ///
     /// A node's refusal counts only if it denies access. A lookup that finds nothing is no refused request.
     pub async fn dispatch<T>(

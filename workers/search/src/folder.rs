@@ -97,7 +97,8 @@ fn open_verified(path: &Path, cluster: &str) -> Result<(tantivy::Index, NextInde
         return Err(format!("{} is damaged", file.display()));
     }
     let index = with_tokenizer(index);
-    // The default policy would start a thread, which writes a lock file into the folder even after the reader is dropped.
+    // The default policy would start a thread, which writes a lock file into the folder even after the reader is
+    // dropped.
     index.reader_builder().reload_policy(tantivy::ReloadPolicy::Manual).try_into().map_err(describe)?;
     Ok((index, next))
 }

@@ -76,8 +76,8 @@ action_enum! {
     } makes ProfileErased;
 }
 
-/// The facts in an erased entry that are not user content, such as a token's scopes. It takes up the rest of its action,
-/// so that an empty value has the encoding of feature level 4.
+/// The facts in an erased entry that are not user content, such as a token's scopes. It takes up the rest of its
+/// action, so that an empty value has the encoding of feature level 4.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub struct KeptFacts(pub String);
 

@@ -54,7 +54,8 @@ fn deactivate(cx: &mut Cx<'_, '_>, person: PersonId, attributes: &Attributes) ->
     Ok(())
 }
 
-/// Revokes the credentials that would otherwise regain access. The account may have been suspended because it was stolen.
+/// Revokes the credentials that would otherwise regain access. The account may have been suspended because it was
+/// stolen.
 fn reactivate(cx: &mut Cx<'_, '_>, person: PersonId) -> Result<(), ReadFailed> {
     delete_credentials(cx, person, |_, found| found.kind == CredentialKind::Invitation)?;
     for bot in current_bots(cx, person)? {

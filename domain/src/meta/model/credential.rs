@@ -32,7 +32,8 @@ pub enum CredentialKind {
     Invitation = 5,
     /// The secret of an authenticator app, and the hashes of the recovery codes.
     Totp = 6,
-    /// The cluster's own secret, from which routers derive the keys of files. It belongs to no user, and is never listed.
+    /// The cluster's own secret, from which routers derive the keys of files. It belongs to no user, and is never
+    /// listed.
     UploadSecret = 7,
 }
 

@@ -77,7 +77,8 @@ pub(in crate::meta) fn is_held_member(stage: &Stage<'_>, hold: HoldId, person: P
     Ok(stage.get(Table::Keeping, &held_member_key(hold, person))?.is_some())
 }
 
-/// Puts a group's member under a hold. This is never undone: otherwise the directory could lift a hold without approval.
+/// Puts a group's member under a hold. This is never undone: otherwise the directory could lift a hold without
+/// approval.
 pub(in crate::meta) fn hold_member(stage: &mut Stage<'_>, hold: HoldId, person: PersonId) {
     stage.put(Table::Keeping, &held_member_key(hold, person), Some(encode(&true)));
 }

@@ -40,8 +40,8 @@ pub(super) fn span(id: u64, traceparent: &str) -> tracing::Span {
     span
 }
 
-/// Handles any call that is not a proposal. The reply says whether a change is provisional, and whether a refusal has yet
-/// to be recorded, so that no handler has to.
+/// Handles any call that is not a proposal. The reply says whether a change is provisional, and whether a refusal has
+/// yet to be recorded, so that no handler has to.
 pub(super) async fn answer(node: &Arc<Node>, call: wire::NodeCall, confirmed: Confirmed) -> wire::NodeReply {
     let (id, shard) = (call.id, ShardId::from_slice(&call.shard).unwrap_or(ShardId::META));
     let is_change = call.call.as_ref().is_some_and(Call::is_change);

@@ -43,9 +43,7 @@ impl ShardHandle {
         // Members see the host of a webhook's URL, and its receiver gets all of it.
         let url = content.url.as_ref().and_then(|url| url.parse::<HookUrl>().ok());
         let found = match &url {
-            Some(url) => {
-                screen.find(&Content { host: Some(url.authority()), text: content.url.clone(), ..content.clone() })
-            }
+            Some(url) => screen.find(&Content { host: Some(url.authority()), ..content.clone() }),
             None => screen.find(content),
         };
         if !found.is_empty() {

@@ -1,5 +1,5 @@
-//! Collects what nodes report about the calls that one client request causes. A handler may make any number of calls, at
-//! any depth, and none of them has to pass this on.
+//! Collects what nodes report about the calls that one client request causes. A handler may make any number of calls,
+//! at any depth, and none of them has to pass this on.
 
 use std::cell::Cell;
 

@@ -62,6 +62,8 @@ class Api:
         home: str | None = None,
         members: list[v1.ImportedMember] | None = None,
         created: Timestamp | datetime | None = None,
+        creator: v1.ImportedAuthor | None = None,
+        topics: list[v1.ImportedTopic] | None = None,
     ) -> v1.ImportRoomResponse:
         """For operators: creates the room for a conversation, or returns the room that an earlier call created."""
         return await self._caller.call(
@@ -78,6 +80,8 @@ class Api:
                 "home": home,
                 "members": members,
                 "created": created,
+                "creator": creator,
+                "topics": topics,
             },
         )
 

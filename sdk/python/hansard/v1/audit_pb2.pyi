@@ -1059,18 +1059,20 @@ class ErasePersonRequest(_message.Message):
     def __init__(self, request_id: _Optional[str] = ..., person: _Optional[str] = ..., ground: _Optional[str] = ..., case: _Optional[str] = ..., page_token: _Optional[str] = ...) -> None: ...
 
 class ErasePersonResponse(_message.Message):
-    __slots__ = ("room", "done", "next_page_token", "face_held", "bot")
+    __slots__ = ("room", "done", "next_page_token", "face_held", "bot", "transferred_bots")
     ROOM_FIELD_NUMBER: _ClassVar[int]
     DONE_FIELD_NUMBER: _ClassVar[int]
     NEXT_PAGE_TOKEN_FIELD_NUMBER: _ClassVar[int]
     FACE_HELD_FIELD_NUMBER: _ClassVar[int]
     BOT_FIELD_NUMBER: _ClassVar[int]
+    TRANSFERRED_BOTS_FIELD_NUMBER: _ClassVar[int]
     room: str
     done: EraseMessagesResponse
     next_page_token: str
     face_held: bool
     bot: str
-    def __init__(self, room: _Optional[str] = ..., done: _Optional[_Union[EraseMessagesResponse, _Mapping]] = ..., next_page_token: _Optional[str] = ..., face_held: bool = ..., bot: _Optional[str] = ...) -> None: ...
+    transferred_bots: _containers.RepeatedScalarFieldContainer[str]
+    def __init__(self, room: _Optional[str] = ..., done: _Optional[_Union[EraseMessagesResponse, _Mapping]] = ..., next_page_token: _Optional[str] = ..., face_held: bool = ..., bot: _Optional[str] = ..., transferred_bots: _Optional[_Iterable[str]] = ...) -> None: ...
 
 class ListNamesRequest(_message.Message):
     __slots__ = ("people", "page_token")

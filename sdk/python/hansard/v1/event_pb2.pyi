@@ -74,7 +74,7 @@ VISIBILITY_PRIVATE: Visibility
 VISIBILITY_DIRECT: Visibility
 
 class Event(_message.Message):
-    __slots__ = ("room", "seq", "time", "kind", "sender", "text", "target_seq", "person", "role", "name", "topic", "visibility", "reason", "changed_by_seq", "reaction", "thread_seq", "mentions", "mention_all", "mention_groups", "automatic", "released_by", "written", "gone_seqs", "files", "file_verdict", "origin", "branch", "due", "call", "recovered", "lost_office", "lost_since", "hook_kind", "hook_command", "hook_host", "also_in_room", "link_previews", "imported")
+    __slots__ = ("room", "seq", "time", "kind", "sender", "text", "target_seq", "person", "role", "name", "topic", "visibility", "reason", "changed_by_seq", "reaction", "thread_seq", "mentions", "mention_all", "mention_groups", "automatic", "released_by", "written", "gone_seqs", "files", "file_verdict", "origin", "branch", "due", "call", "recovered", "lost_office", "lost_since", "hook_kind", "hook_command", "hook_host", "hook_url", "also_in_room", "link_previews", "imported")
     ROOM_FIELD_NUMBER: _ClassVar[int]
     SEQ_FIELD_NUMBER: _ClassVar[int]
     TIME_FIELD_NUMBER: _ClassVar[int]
@@ -110,6 +110,7 @@ class Event(_message.Message):
     HOOK_KIND_FIELD_NUMBER: _ClassVar[int]
     HOOK_COMMAND_FIELD_NUMBER: _ClassVar[int]
     HOOK_HOST_FIELD_NUMBER: _ClassVar[int]
+    HOOK_URL_FIELD_NUMBER: _ClassVar[int]
     ALSO_IN_ROOM_FIELD_NUMBER: _ClassVar[int]
     LINK_PREVIEWS_FIELD_NUMBER: _ClassVar[int]
     IMPORTED_FIELD_NUMBER: _ClassVar[int]
@@ -148,10 +149,11 @@ class Event(_message.Message):
     hook_kind: HookKind
     hook_command: str
     hook_host: str
+    hook_url: str
     also_in_room: bool
     link_previews: _containers.RepeatedCompositeFieldContainer[_preview_pb2.LinkPreview]
     imported: Imported
-    def __init__(self, room: _Optional[str] = ..., seq: _Optional[int] = ..., time: _Optional[_Union[datetime.datetime, _timestamp_pb2.Timestamp, _Mapping]] = ..., kind: _Optional[str] = ..., sender: _Optional[str] = ..., text: _Optional[str] = ..., target_seq: _Optional[int] = ..., person: _Optional[str] = ..., role: _Optional[_Union[Role, str]] = ..., name: _Optional[str] = ..., topic: _Optional[str] = ..., visibility: _Optional[_Union[Visibility, str]] = ..., reason: _Optional[str] = ..., changed_by_seq: _Optional[int] = ..., reaction: _Optional[str] = ..., thread_seq: _Optional[int] = ..., mentions: _Optional[_Iterable[str]] = ..., mention_all: bool = ..., mention_groups: _Optional[_Iterable[str]] = ..., automatic: bool = ..., released_by: _Optional[str] = ..., written: _Optional[_Union[datetime.datetime, _timestamp_pb2.Timestamp, _Mapping]] = ..., gone_seqs: _Optional[_Iterable[int]] = ..., files: _Optional[_Iterable[_Union[File, _Mapping]]] = ..., file_verdict: _Optional[_Union[FileVerdict, _Mapping]] = ..., origin: _Optional[str] = ..., branch: _Optional[str] = ..., due: _Optional[_Union[datetime.datetime, _timestamp_pb2.Timestamp, _Mapping]] = ..., call: bool = ..., recovered: bool = ..., lost_office: _Optional[str] = ..., lost_since: _Optional[_Union[datetime.datetime, _timestamp_pb2.Timestamp, _Mapping]] = ..., hook_kind: _Optional[_Union[HookKind, str]] = ..., hook_command: _Optional[str] = ..., hook_host: _Optional[str] = ..., also_in_room: bool = ..., link_previews: _Optional[_Iterable[_Union[_preview_pb2.LinkPreview, _Mapping]]] = ..., imported: _Optional[_Union[Imported, _Mapping]] = ...) -> None: ...
+    def __init__(self, room: _Optional[str] = ..., seq: _Optional[int] = ..., time: _Optional[_Union[datetime.datetime, _timestamp_pb2.Timestamp, _Mapping]] = ..., kind: _Optional[str] = ..., sender: _Optional[str] = ..., text: _Optional[str] = ..., target_seq: _Optional[int] = ..., person: _Optional[str] = ..., role: _Optional[_Union[Role, str]] = ..., name: _Optional[str] = ..., topic: _Optional[str] = ..., visibility: _Optional[_Union[Visibility, str]] = ..., reason: _Optional[str] = ..., changed_by_seq: _Optional[int] = ..., reaction: _Optional[str] = ..., thread_seq: _Optional[int] = ..., mentions: _Optional[_Iterable[str]] = ..., mention_all: bool = ..., mention_groups: _Optional[_Iterable[str]] = ..., automatic: bool = ..., released_by: _Optional[str] = ..., written: _Optional[_Union[datetime.datetime, _timestamp_pb2.Timestamp, _Mapping]] = ..., gone_seqs: _Optional[_Iterable[int]] = ..., files: _Optional[_Iterable[_Union[File, _Mapping]]] = ..., file_verdict: _Optional[_Union[FileVerdict, _Mapping]] = ..., origin: _Optional[str] = ..., branch: _Optional[str] = ..., due: _Optional[_Union[datetime.datetime, _timestamp_pb2.Timestamp, _Mapping]] = ..., call: bool = ..., recovered: bool = ..., lost_office: _Optional[str] = ..., lost_since: _Optional[_Union[datetime.datetime, _timestamp_pb2.Timestamp, _Mapping]] = ..., hook_kind: _Optional[_Union[HookKind, str]] = ..., hook_command: _Optional[str] = ..., hook_host: _Optional[str] = ..., hook_url: _Optional[str] = ..., also_in_room: bool = ..., link_previews: _Optional[_Iterable[_Union[_preview_pb2.LinkPreview, _Mapping]]] = ..., imported: _Optional[_Union[Imported, _Mapping]] = ...) -> None: ...
 
 class Imported(_message.Message):
     __slots__ = ("source", "import_number", "source_id", "source_author", "edited")

@@ -162,7 +162,7 @@ class ImportedMember(_message.Message):
     def __init__(self, person: _Optional[str] = ..., role: _Optional[_Union[_event_pb2.Role, str]] = ..., silent: bool = ...) -> None: ...
 
 class ImportRoomRequest(_message.Message):
-    __slots__ = ("import_number", "conversation", "visibility", "group_dm", "name", "topic", "home", "members", "created")
+    __slots__ = ("import_number", "conversation", "visibility", "group_dm", "name", "topic", "home", "members", "created", "creator", "topics")
     IMPORT_NUMBER_FIELD_NUMBER: _ClassVar[int]
     CONVERSATION_FIELD_NUMBER: _ClassVar[int]
     VISIBILITY_FIELD_NUMBER: _ClassVar[int]
@@ -172,6 +172,8 @@ class ImportRoomRequest(_message.Message):
     HOME_FIELD_NUMBER: _ClassVar[int]
     MEMBERS_FIELD_NUMBER: _ClassVar[int]
     CREATED_FIELD_NUMBER: _ClassVar[int]
+    CREATOR_FIELD_NUMBER: _ClassVar[int]
+    TOPICS_FIELD_NUMBER: _ClassVar[int]
     import_number: int
     conversation: str
     visibility: _event_pb2.Visibility
@@ -181,7 +183,27 @@ class ImportRoomRequest(_message.Message):
     home: str
     members: _containers.RepeatedCompositeFieldContainer[ImportedMember]
     created: _timestamp_pb2.Timestamp
-    def __init__(self, import_number: _Optional[int] = ..., conversation: _Optional[str] = ..., visibility: _Optional[_Union[_event_pb2.Visibility, str]] = ..., group_dm: bool = ..., name: _Optional[str] = ..., topic: _Optional[str] = ..., home: _Optional[str] = ..., members: _Optional[_Iterable[_Union[ImportedMember, _Mapping]]] = ..., created: _Optional[_Union[datetime.datetime, _timestamp_pb2.Timestamp, _Mapping]] = ...) -> None: ...
+    creator: ImportedAuthor
+    topics: _containers.RepeatedCompositeFieldContainer[ImportedTopic]
+    def __init__(self, import_number: _Optional[int] = ..., conversation: _Optional[str] = ..., visibility: _Optional[_Union[_event_pb2.Visibility, str]] = ..., group_dm: bool = ..., name: _Optional[str] = ..., topic: _Optional[str] = ..., home: _Optional[str] = ..., members: _Optional[_Iterable[_Union[ImportedMember, _Mapping]]] = ..., created: _Optional[_Union[datetime.datetime, _timestamp_pb2.Timestamp, _Mapping]] = ..., creator: _Optional[_Union[ImportedAuthor, _Mapping]] = ..., topics: _Optional[_Iterable[_Union[ImportedTopic, _Mapping]]] = ...) -> None: ...
+
+class ImportedAuthor(_message.Message):
+    __slots__ = ("person", "source_id")
+    PERSON_FIELD_NUMBER: _ClassVar[int]
+    SOURCE_ID_FIELD_NUMBER: _ClassVar[int]
+    person: str
+    source_id: str
+    def __init__(self, person: _Optional[str] = ..., source_id: _Optional[str] = ...) -> None: ...
+
+class ImportedTopic(_message.Message):
+    __slots__ = ("text", "author", "time_us")
+    TEXT_FIELD_NUMBER: _ClassVar[int]
+    AUTHOR_FIELD_NUMBER: _ClassVar[int]
+    TIME_US_FIELD_NUMBER: _ClassVar[int]
+    text: str
+    author: ImportedAuthor
+    time_us: int
+    def __init__(self, text: _Optional[str] = ..., author: _Optional[_Union[ImportedAuthor, _Mapping]] = ..., time_us: _Optional[int] = ...) -> None: ...
 
 class ImportRefusal(_message.Message):
     __slots__ = ("index", "reason")

@@ -45,7 +45,7 @@ pub(crate) fn response(call: &wire::NodeCall, bot: Principal, refusal: Refusal) 
             READS.contains(&method.as_str())
         }
         Call::FindOutcome(_) | Call::ReadPeople(_) | Call::ReadNotes(_) | Call::ReadStatus(_) => true,
-        // A directory token is the company's credential. If it ended with its creator, no later leaver would be deactivated.
+        // A directory token is the company's credential. If it ended with its creator, all deprovisioning would stop.
         Call::ChangeMeta(_)
         | Call::ResolvePerson(_)
         | Call::FindAccounts(_)

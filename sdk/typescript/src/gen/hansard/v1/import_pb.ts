@@ -16,7 +16,7 @@ import type { Message } from "@bufbuild/protobuf";
  * Describes the file hansard/v1/import.proto.
  */
 export const file_hansard_v1_import: GenFile = /*@__PURE__*/
-  fileDesc("ChdoYW5zYXJkL3YxL2ltcG9ydC5wcm90bxIKaGFuc2FyZC52MSKjAgoOSW1wb3J0TWFuaWZlc3QSDgoGc291cmNlGAEgASgJEhEKCXdvcmtzcGFjZRgCIAEoCRIRCglmaWxlX25hbWUYAyABKAkSDgoGc2hhMjU2GAQgASgJEhYKDm1hcHBpbmdfc2hhMjU2GAUgASgJEhUKDW1hdGNoZWRfdXNlcnMYBiABKAQSFwoPdW5tYXRjaGVkX3VzZXJzGAcgASgEEg0KBXJvb21zGAggASgEEhAKCG1lc3NhZ2VzGAkgASgEEg0KBWZpbGVzGAogASgEEikKBWZpcnN0GAsgASgLMhouZ29vZ2xlLnByb3RvYnVmLlRpbWVzdGFtcBIoCgRsYXN0GAwgASgLMhouZ29vZ2xlLnByb3RvYnVmLlRpbWVzdGFtcCIqCgtJbXBvcnRDb3VudBIMCgRuYW1lGAEgASgJEg0KBWNvdW50GAIgASgEIvUCCgZJbXBvcnQSDgoGbnVtYmVyGAEgASgEEiwKCG1hbmlmZXN0GAIgASgLMhouaGFuc2FyZC52MS5JbXBvcnRNYW5pZmVzdBImCgVzdGF0ZRgDIAEoDjIXLmhhbnNhcmQudjEuSW1wb3J0U3RhdGUSFAoMcmVxdWVzdGVkX2J5GAQgASgJEi0KCXJlcXVlc3RlZBgFIAEoCzIaLmdvb2dsZS5wcm90b2J1Zi5UaW1lc3RhbXASEwoLYXBwcm92ZWRfYnkYBiABKAkSKwoHZXhwaXJlcxgHIAEoCzIaLmdvb2dsZS5wcm90b2J1Zi5UaW1lc3RhbXASKQoFZW5kZWQYCCABKAsyGi5nb29nbGUucHJvdG9idWYuVGltZXN0YW1wEikKCGltcG9ydGVkGAkgAygLMhcuaGFuc2FyZC52MS5JbXBvcnRDb3VudBIoCgdvbWl0dGVkGAogAygLMhcuaGFuc2FyZC52MS5JbXBvcnRDb3VudCJYChRSZXF1ZXN0SW1wb3J0UmVxdWVzdBISCgpyZXF1ZXN0X2lkGAEgASgJEiwKCG1hbmlmZXN0GAIgASgLMhouaGFuc2FyZC52MS5JbXBvcnRNYW5pZmVzdCI7ChVSZXF1ZXN0SW1wb3J0UmVzcG9uc2USIgoGaW1wb3J0GAEgASgLMhIuaGFuc2FyZC52MS5JbXBvcnQiOwoSTGlzdEltcG9ydHNSZXF1ZXN0EhEKCXBhZ2Vfc2l6ZRgBIAEoBRISCgpwYWdlX3Rva2VuGAIgASgJIlMKE0xpc3RJbXBvcnRzUmVzcG9uc2USIwoHaW1wb3J0cxgBIAMoCzISLmhhbnNhcmQudjEuSW1wb3J0EhcKD25leHRfcGFnZV90b2tlbhgCIAEoCSIvCgxJbXBvcnRlZFVzZXISEQoJc291cmNlX2lkGAEgASgJEgwKBG5hbWUYAiABKAkiVAoSSW1wb3J0VXNlcnNSZXF1ZXN0EhUKDWltcG9ydF9udW1iZXIYASABKAQSJwoFdXNlcnMYAiADKAsyGC5oYW5zYXJkLnYxLkltcG9ydGVkVXNlciIlChNJbXBvcnRVc2Vyc1Jlc3BvbnNlEg4KBnBlb3BsZRgBIAMoCSJQCg5JbXBvcnRlZE1lbWJlchIOCgZwZXJzb24YASABKAkSHgoEcm9sZRgCIAEoDjIQLmhhbnNhcmQudjEuUm9sZRIOCgZzaWxlbnQYAyABKAgigwIKEUltcG9ydFJvb21SZXF1ZXN0EhUKDWltcG9ydF9udW1iZXIYASABKAQSFAoMY29udmVyc2F0aW9uGAIgASgJEioKCnZpc2liaWxpdHkYAyABKA4yFi5oYW5zYXJkLnYxLlZpc2liaWxpdHkSEAoIZ3JvdXBfZG0YBCABKAgSDAoEbmFtZRgFIAEoCRINCgV0b3BpYxgGIAEoCRIMCgRob21lGAcgASgJEisKB21lbWJlcnMYCCADKAsyGi5oYW5zYXJkLnYxLkltcG9ydGVkTWVtYmVyEisKB2NyZWF0ZWQYCSABKAsyGi5nb29nbGUucHJvdG9idWYuVGltZXN0YW1wIi4KDUltcG9ydFJlZnVzYWwSDQoFaW5kZXgYASABKA0SDgoGcmVhc29uGAIgASgJIk4KEkltcG9ydFJvb21SZXNwb25zZRIMCgRyb29tGAEgASgJEioKB3JlZnVzZWQYAiADKAsyGS5oYW5zYXJkLnYxLkltcG9ydFJlZnVzYWwi4wEKCkltcG9ydEl0ZW0SCgoCaWQYASABKAwSKAoEa2luZBgCIAEoDjIaLmhhbnNhcmQudjEuSW1wb3J0SXRlbUtpbmQSDgoGYXV0aG9yGAMgASgJEhUKDXNvdXJjZV9hdXRob3IYBCABKAkSEQoJc291cmNlX2lkGAUgASgJEg8KB3RpbWVfdXMYBiABKAMSDgoGdGFyZ2V0GAcgASgMEgwKBHRleHQYCCABKAkSEQoJZWRpdGVkX3VzGAkgASgDEhQKDGFsc29faW5fcm9vbRgKIAEoCBINCgVmaWxlcxgLIAMoCSJxChJJbXBvcnRJdGVtc1JlcXVlc3QSFQoNaW1wb3J0X251bWJlchgBIAEoBBIMCgRyb29tGAIgASgJEiUKBWl0ZW1zGAMgAygLMhYuaGFuc2FyZC52MS5JbXBvcnRJdGVtEg8KB2RyeV9ydW4YBCABKAgikgEKE0ltcG9ydEl0ZW1zUmVzcG9uc2USDQoFYWRkZWQYASADKA0SDgoGZWRpdGVkGAIgAygNEioKB3JlZnVzZWQYAyADKAsyGS5oYW5zYXJkLnYxLkltcG9ydFJlZnVzYWwSMAoNcmVmdXNlZF9maWxlcxgEIAMoCzIZLmhhbnNhcmQudjEuSW1wb3J0UmVmdXNhbCKiAQoQRW5kSW1wb3J0UmVxdWVzdBISCgpyZXF1ZXN0X2lkGAEgASgJEhUKDWltcG9ydF9udW1iZXIYAiABKAQSDgoGY2FuY2VsGAMgASgIEikKCGltcG9ydGVkGAQgAygLMhcuaGFuc2FyZC52MS5JbXBvcnRDb3VudBIoCgdvbWl0dGVkGAUgAygLMhcuaGFuc2FyZC52MS5JbXBvcnRDb3VudCI3ChFFbmRJbXBvcnRSZXNwb25zZRIiCgZpbXBvcnQYASABKAsyEi5oYW5zYXJkLnYxLkltcG9ydCqzAQoLSW1wb3J0U3RhdGUSHAoYSU1QT1JUX1NUQVRFX1VOU1BFQ0lGSUVEEAASGgoWSU1QT1JUX1NUQVRFX1JFUVVFU1RFRBABEhkKFUlNUE9SVF9TVEFURV9BUFBST1ZFRBACEhkKFUlNUE9SVF9TVEFURV9GSU5JU0hFRBADEhoKFklNUE9SVF9TVEFURV9DQU5DRUxMRUQQBBIYChRJTVBPUlRfU1RBVEVfRVhQSVJFRBAFKqcBCg5JbXBvcnRJdGVtS2luZBIgChxJTVBPUlRfSVRFTV9LSU5EX1VOU1BFQ0lGSUVEEAASHAoYSU1QT1JUX0lURU1fS0lORF9NRVNTQUdFEAESHQoZSU1QT1JUX0lURU1fS0lORF9SRUFDVElPThACEhgKFElNUE9SVF9JVEVNX0tJTkRfUElOEAMSHAoYSU1QT1JUX0lURU1fS0lORF9BUkNISVZFEAQy7AMKDUltcG9ydFNlcnZpY2USVAoNUmVxdWVzdEltcG9ydBIgLmhhbnNhcmQudjEuUmVxdWVzdEltcG9ydFJlcXVlc3QaIS5oYW5zYXJkLnYxLlJlcXVlc3RJbXBvcnRSZXNwb25zZRJOCgtMaXN0SW1wb3J0cxIeLmhhbnNhcmQudjEuTGlzdEltcG9ydHNSZXF1ZXN0Gh8uaGFuc2FyZC52MS5MaXN0SW1wb3J0c1Jlc3BvbnNlEk4KC0ltcG9ydFVzZXJzEh4uaGFuc2FyZC52MS5JbXBvcnRVc2Vyc1JlcXVlc3QaHy5oYW5zYXJkLnYxLkltcG9ydFVzZXJzUmVzcG9uc2USSwoKSW1wb3J0Um9vbRIdLmhhbnNhcmQudjEuSW1wb3J0Um9vbVJlcXVlc3QaHi5oYW5zYXJkLnYxLkltcG9ydFJvb21SZXNwb25zZRJOCgtJbXBvcnRJdGVtcxIeLmhhbnNhcmQudjEuSW1wb3J0SXRlbXNSZXF1ZXN0Gh8uaGFuc2FyZC52MS5JbXBvcnRJdGVtc1Jlc3BvbnNlEkgKCUVuZEltcG9ydBIcLmhhbnNhcmQudjEuRW5kSW1wb3J0UmVxdWVzdBodLmhhbnNhcmQudjEuRW5kSW1wb3J0UmVzcG9uc2ViBnByb3RvMw", [file_google_protobuf_timestamp, file_hansard_v1_event]);
+  fileDesc("ChdoYW5zYXJkL3YxL2ltcG9ydC5wcm90bxIKaGFuc2FyZC52MSKjAgoOSW1wb3J0TWFuaWZlc3QSDgoGc291cmNlGAEgASgJEhEKCXdvcmtzcGFjZRgCIAEoCRIRCglmaWxlX25hbWUYAyABKAkSDgoGc2hhMjU2GAQgASgJEhYKDm1hcHBpbmdfc2hhMjU2GAUgASgJEhUKDW1hdGNoZWRfdXNlcnMYBiABKAQSFwoPdW5tYXRjaGVkX3VzZXJzGAcgASgEEg0KBXJvb21zGAggASgEEhAKCG1lc3NhZ2VzGAkgASgEEg0KBWZpbGVzGAogASgEEikKBWZpcnN0GAsgASgLMhouZ29vZ2xlLnByb3RvYnVmLlRpbWVzdGFtcBIoCgRsYXN0GAwgASgLMhouZ29vZ2xlLnByb3RvYnVmLlRpbWVzdGFtcCIqCgtJbXBvcnRDb3VudBIMCgRuYW1lGAEgASgJEg0KBWNvdW50GAIgASgEIvUCCgZJbXBvcnQSDgoGbnVtYmVyGAEgASgEEiwKCG1hbmlmZXN0GAIgASgLMhouaGFuc2FyZC52MS5JbXBvcnRNYW5pZmVzdBImCgVzdGF0ZRgDIAEoDjIXLmhhbnNhcmQudjEuSW1wb3J0U3RhdGUSFAoMcmVxdWVzdGVkX2J5GAQgASgJEi0KCXJlcXVlc3RlZBgFIAEoCzIaLmdvb2dsZS5wcm90b2J1Zi5UaW1lc3RhbXASEwoLYXBwcm92ZWRfYnkYBiABKAkSKwoHZXhwaXJlcxgHIAEoCzIaLmdvb2dsZS5wcm90b2J1Zi5UaW1lc3RhbXASKQoFZW5kZWQYCCABKAsyGi5nb29nbGUucHJvdG9idWYuVGltZXN0YW1wEikKCGltcG9ydGVkGAkgAygLMhcuaGFuc2FyZC52MS5JbXBvcnRDb3VudBIoCgdvbWl0dGVkGAogAygLMhcuaGFuc2FyZC52MS5JbXBvcnRDb3VudCJYChRSZXF1ZXN0SW1wb3J0UmVxdWVzdBISCgpyZXF1ZXN0X2lkGAEgASgJEiwKCG1hbmlmZXN0GAIgASgLMhouaGFuc2FyZC52MS5JbXBvcnRNYW5pZmVzdCI7ChVSZXF1ZXN0SW1wb3J0UmVzcG9uc2USIgoGaW1wb3J0GAEgASgLMhIuaGFuc2FyZC52MS5JbXBvcnQiOwoSTGlzdEltcG9ydHNSZXF1ZXN0EhEKCXBhZ2Vfc2l6ZRgBIAEoBRISCgpwYWdlX3Rva2VuGAIgASgJIlMKE0xpc3RJbXBvcnRzUmVzcG9uc2USIwoHaW1wb3J0cxgBIAMoCzISLmhhbnNhcmQudjEuSW1wb3J0EhcKD25leHRfcGFnZV90b2tlbhgCIAEoCSIvCgxJbXBvcnRlZFVzZXISEQoJc291cmNlX2lkGAEgASgJEgwKBG5hbWUYAiABKAkiVAoSSW1wb3J0VXNlcnNSZXF1ZXN0EhUKDWltcG9ydF9udW1iZXIYASABKAQSJwoFdXNlcnMYAiADKAsyGC5oYW5zYXJkLnYxLkltcG9ydGVkVXNlciIlChNJbXBvcnRVc2Vyc1Jlc3BvbnNlEg4KBnBlb3BsZRgBIAMoCSJQCg5JbXBvcnRlZE1lbWJlchIOCgZwZXJzb24YASABKAkSHgoEcm9sZRgCIAEoDjIQLmhhbnNhcmQudjEuUm9sZRIOCgZzaWxlbnQYAyABKAgi2wIKEUltcG9ydFJvb21SZXF1ZXN0EhUKDWltcG9ydF9udW1iZXIYASABKAQSFAoMY29udmVyc2F0aW9uGAIgASgJEioKCnZpc2liaWxpdHkYAyABKA4yFi5oYW5zYXJkLnYxLlZpc2liaWxpdHkSEAoIZ3JvdXBfZG0YBCABKAgSDAoEbmFtZRgFIAEoCRINCgV0b3BpYxgGIAEoCRIMCgRob21lGAcgASgJEisKB21lbWJlcnMYCCADKAsyGi5oYW5zYXJkLnYxLkltcG9ydGVkTWVtYmVyEisKB2NyZWF0ZWQYCSABKAsyGi5nb29nbGUucHJvdG9idWYuVGltZXN0YW1wEisKB2NyZWF0b3IYCiABKAsyGi5oYW5zYXJkLnYxLkltcG9ydGVkQXV0aG9yEikKBnRvcGljcxgLIAMoCzIZLmhhbnNhcmQudjEuSW1wb3J0ZWRUb3BpYyIzCg5JbXBvcnRlZEF1dGhvchIOCgZwZXJzb24YASABKAkSEQoJc291cmNlX2lkGAIgASgJIloKDUltcG9ydGVkVG9waWMSDAoEdGV4dBgBIAEoCRIqCgZhdXRob3IYAiABKAsyGi5oYW5zYXJkLnYxLkltcG9ydGVkQXV0aG9yEg8KB3RpbWVfdXMYAyABKAMiLgoNSW1wb3J0UmVmdXNhbBINCgVpbmRleBgBIAEoDRIOCgZyZWFzb24YAiABKAkiTgoSSW1wb3J0Um9vbVJlc3BvbnNlEgwKBHJvb20YASABKAkSKgoHcmVmdXNlZBgCIAMoCzIZLmhhbnNhcmQudjEuSW1wb3J0UmVmdXNhbCLjAQoKSW1wb3J0SXRlbRIKCgJpZBgBIAEoDBIoCgRraW5kGAIgASgOMhouaGFuc2FyZC52MS5JbXBvcnRJdGVtS2luZBIOCgZhdXRob3IYAyABKAkSFQoNc291cmNlX2F1dGhvchgEIAEoCRIRCglzb3VyY2VfaWQYBSABKAkSDwoHdGltZV91cxgGIAEoAxIOCgZ0YXJnZXQYByABKAwSDAoEdGV4dBgIIAEoCRIRCgllZGl0ZWRfdXMYCSABKAMSFAoMYWxzb19pbl9yb29tGAogASgIEg0KBWZpbGVzGAsgAygJInEKEkltcG9ydEl0ZW1zUmVxdWVzdBIVCg1pbXBvcnRfbnVtYmVyGAEgASgEEgwKBHJvb20YAiABKAkSJQoFaXRlbXMYAyADKAsyFi5oYW5zYXJkLnYxLkltcG9ydEl0ZW0SDwoHZHJ5X3J1bhgEIAEoCCKSAQoTSW1wb3J0SXRlbXNSZXNwb25zZRINCgVhZGRlZBgBIAMoDRIOCgZlZGl0ZWQYAiADKA0SKgoHcmVmdXNlZBgDIAMoCzIZLmhhbnNhcmQudjEuSW1wb3J0UmVmdXNhbBIwCg1yZWZ1c2VkX2ZpbGVzGAQgAygLMhkuaGFuc2FyZC52MS5JbXBvcnRSZWZ1c2FsIqIBChBFbmRJbXBvcnRSZXF1ZXN0EhIKCnJlcXVlc3RfaWQYASABKAkSFQoNaW1wb3J0X251bWJlchgCIAEoBBIOCgZjYW5jZWwYAyABKAgSKQoIaW1wb3J0ZWQYBCADKAsyFy5oYW5zYXJkLnYxLkltcG9ydENvdW50EigKB29taXR0ZWQYBSADKAsyFy5oYW5zYXJkLnYxLkltcG9ydENvdW50IjcKEUVuZEltcG9ydFJlc3BvbnNlEiIKBmltcG9ydBgBIAEoCzISLmhhbnNhcmQudjEuSW1wb3J0KrMBCgtJbXBvcnRTdGF0ZRIcChhJTVBPUlRfU1RBVEVfVU5TUEVDSUZJRUQQABIaChZJTVBPUlRfU1RBVEVfUkVRVUVTVEVEEAESGQoVSU1QT1JUX1NUQVRFX0FQUFJPVkVEEAISGQoVSU1QT1JUX1NUQVRFX0ZJTklTSEVEEAMSGgoWSU1QT1JUX1NUQVRFX0NBTkNFTExFRBAEEhgKFElNUE9SVF9TVEFURV9FWFBJUkVEEAUqpwEKDkltcG9ydEl0ZW1LaW5kEiAKHElNUE9SVF9JVEVNX0tJTkRfVU5TUEVDSUZJRUQQABIcChhJTVBPUlRfSVRFTV9LSU5EX01FU1NBR0UQARIdChlJTVBPUlRfSVRFTV9LSU5EX1JFQUNUSU9OEAISGAoUSU1QT1JUX0lURU1fS0lORF9QSU4QAxIcChhJTVBPUlRfSVRFTV9LSU5EX0FSQ0hJVkUQBDLsAwoNSW1wb3J0U2VydmljZRJUCg1SZXF1ZXN0SW1wb3J0EiAuaGFuc2FyZC52MS5SZXF1ZXN0SW1wb3J0UmVxdWVzdBohLmhhbnNhcmQudjEuUmVxdWVzdEltcG9ydFJlc3BvbnNlEk4KC0xpc3RJbXBvcnRzEh4uaGFuc2FyZC52MS5MaXN0SW1wb3J0c1JlcXVlc3QaHy5oYW5zYXJkLnYxLkxpc3RJbXBvcnRzUmVzcG9uc2USTgoLSW1wb3J0VXNlcnMSHi5oYW5zYXJkLnYxLkltcG9ydFVzZXJzUmVxdWVzdBofLmhhbnNhcmQudjEuSW1wb3J0VXNlcnNSZXNwb25zZRJLCgpJbXBvcnRSb29tEh0uaGFuc2FyZC52MS5JbXBvcnRSb29tUmVxdWVzdBoeLmhhbnNhcmQudjEuSW1wb3J0Um9vbVJlc3BvbnNlEk4KC0ltcG9ydEl0ZW1zEh4uaGFuc2FyZC52MS5JbXBvcnRJdGVtc1JlcXVlc3QaHy5oYW5zYXJkLnYxLkltcG9ydEl0ZW1zUmVzcG9uc2USSAoJRW5kSW1wb3J0EhwuaGFuc2FyZC52MS5FbmRJbXBvcnRSZXF1ZXN0Gh0uaGFuc2FyZC52MS5FbmRJbXBvcnRSZXNwb25zZWIGcHJvdG8z", [file_google_protobuf_timestamp, file_hansard_v1_event]);
 
 /**
  * The description of an export, which the second operator approves.
@@ -515,6 +515,20 @@ export type ImportRoomRequest = Message<"hansard.v1.ImportRoomRequest"> & {
    * @generated from field: google.protobuf.Timestamp created = 9;
    */
   created?: Timestamp | undefined;
+
+  /**
+   * The user who created and named the conversation. Absent if the export does not say.
+   *
+   * @generated from field: hansard.v1.ImportedAuthor creator = 10;
+   */
+  creator?: ImportedAuthor | undefined;
+
+  /**
+   * At most 2 topics with their authors. The room shows the last. From feature level 5, they replace `topic`.
+   *
+   * @generated from field: repeated hansard.v1.ImportedTopic topics = 11;
+   */
+  topics: ImportedTopic[];
 };
 
 /**
@@ -523,6 +537,69 @@ export type ImportRoomRequest = Message<"hansard.v1.ImportRoomRequest"> & {
  */
 export const ImportRoomRequestSchema: GenMessage<ImportRoomRequest> = /*@__PURE__*/
   messageDesc(file_hansard_v1_import, 11);
+
+/**
+ * The author of an imported name or topic.
+ *
+ * @generated from message hansard.v1.ImportedAuthor
+ */
+export type ImportedAuthor = Message<"hansard.v1.ImportedAuthor"> & {
+  /**
+   * The id of the user to whom the author is mapped.
+   *
+   * @generated from field: string person = 1;
+   */
+  person: string;
+
+  /**
+   * The author's id in the export, 1 to 128 bytes.
+   *
+   * @generated from field: string source_id = 2;
+   */
+  sourceId: string;
+};
+
+/**
+ * Describes the message hansard.v1.ImportedAuthor.
+ * Use `create(ImportedAuthorSchema)` to create a new message.
+ */
+export const ImportedAuthorSchema: GenMessage<ImportedAuthor> = /*@__PURE__*/
+  messageDesc(file_hansard_v1_import, 12);
+
+/**
+ * A topic of an imported room.
+ *
+ * @generated from message hansard.v1.ImportedTopic
+ */
+export type ImportedTopic = Message<"hansard.v1.ImportedTopic"> & {
+  /**
+   * At most 1,024 bytes.
+   *
+   * @generated from field: string text = 1;
+   */
+  text: string;
+
+  /**
+   * Absent if the export does not say.
+   *
+   * @generated from field: hansard.v1.ImportedAuthor author = 2;
+   */
+  author?: ImportedAuthor | undefined;
+
+  /**
+   * When the topic was set, in microseconds UTC, or 0 if the export does not say.
+   *
+   * @generated from field: int64 time_us = 3;
+   */
+  timeUs: bigint;
+};
+
+/**
+ * Describes the message hansard.v1.ImportedTopic.
+ * Use `create(ImportedTopicSchema)` to create a new message.
+ */
+export const ImportedTopicSchema: GenMessage<ImportedTopic> = /*@__PURE__*/
+  messageDesc(file_hansard_v1_import, 13);
 
 /**
  * A user or an item that was left out.
@@ -550,7 +627,7 @@ export type ImportRefusal = Message<"hansard.v1.ImportRefusal"> & {
  * Use `create(ImportRefusalSchema)` to create a new message.
  */
 export const ImportRefusalSchema: GenMessage<ImportRefusal> = /*@__PURE__*/
-  messageDesc(file_hansard_v1_import, 12);
+  messageDesc(file_hansard_v1_import, 14);
 
 /**
  * See ImportRoom.
@@ -578,7 +655,7 @@ export type ImportRoomResponse = Message<"hansard.v1.ImportRoomResponse"> & {
  * Use `create(ImportRoomResponseSchema)` to create a new message.
  */
 export const ImportRoomResponseSchema: GenMessage<ImportRoomResponse> = /*@__PURE__*/
-  messageDesc(file_hansard_v1_import, 13);
+  messageDesc(file_hansard_v1_import, 15);
 
 /**
  * One item of a conversation's history.
@@ -670,7 +747,7 @@ export type ImportItem = Message<"hansard.v1.ImportItem"> & {
  * Use `create(ImportItemSchema)` to create a new message.
  */
 export const ImportItemSchema: GenMessage<ImportItem> = /*@__PURE__*/
-  messageDesc(file_hansard_v1_import, 14);
+  messageDesc(file_hansard_v1_import, 16);
 
 /**
  * See ImportItems.
@@ -712,7 +789,7 @@ export type ImportItemsRequest = Message<"hansard.v1.ImportItemsRequest"> & {
  * Use `create(ImportItemsRequestSchema)` to create a new message.
  */
 export const ImportItemsRequestSchema: GenMessage<ImportItemsRequest> = /*@__PURE__*/
-  messageDesc(file_hansard_v1_import, 15);
+  messageDesc(file_hansard_v1_import, 17);
 
 /**
  * See ImportItems.
@@ -754,7 +831,7 @@ export type ImportItemsResponse = Message<"hansard.v1.ImportItemsResponse"> & {
  * Use `create(ImportItemsResponseSchema)` to create a new message.
  */
 export const ImportItemsResponseSchema: GenMessage<ImportItemsResponse> = /*@__PURE__*/
-  messageDesc(file_hansard_v1_import, 16);
+  messageDesc(file_hansard_v1_import, 18);
 
 /**
  * See EndImport.
@@ -803,7 +880,7 @@ export type EndImportRequest = Message<"hansard.v1.EndImportRequest"> & {
  * Use `create(EndImportRequestSchema)` to create a new message.
  */
 export const EndImportRequestSchema: GenMessage<EndImportRequest> = /*@__PURE__*/
-  messageDesc(file_hansard_v1_import, 17);
+  messageDesc(file_hansard_v1_import, 19);
 
 /**
  * See EndImport.
@@ -824,7 +901,7 @@ export type EndImportResponse = Message<"hansard.v1.EndImportResponse"> & {
  * Use `create(EndImportResponseSchema)` to create a new message.
  */
 export const EndImportResponseSchema: GenMessage<EndImportResponse> = /*@__PURE__*/
-  messageDesc(file_hansard_v1_import, 18);
+  messageDesc(file_hansard_v1_import, 20);
 
 /**
  * The state of an import.

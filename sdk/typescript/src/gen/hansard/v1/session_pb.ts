@@ -1132,8 +1132,8 @@ export type Reply = Message<"hansard.v1.Reply"> & {
   } | { case: undefined; value?: undefined };
 
   /**
-   * True if the call made a change that is stored at only one site so far. Repeat it with the same request id until this
-   * is false. Plain gRPC and HTTP calls get the header `hansard-provisional: true` instead.
+   * True if the call made a change that is stored at only one site so far. Repeat it with the same request id until
+   * this is false. Plain gRPC and HTTP calls get the header `hansard-provisional: true` instead.
    *
    * @generated from field: bool provisional = 4;
    */
