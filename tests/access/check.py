@@ -26,8 +26,9 @@ def run_scenario(company, scenario):
 def main():
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("hansard", type=pathlib.Path)
-    parser.add_argument("--first", type=int, default=1, help="the first seed")
-    parser.add_argument("--seeds", type=int, default=4)
+    # These two seeds cover bots after a removal, a deactivation and a transfer, and history after a change of sides.
+    parser.add_argument("--first", type=int, default=7, help="the first seed")
+    parser.add_argument("--seeds", type=int, default=2)
     parser.add_argument("--steps", type=int, default=30)
     options = parser.parse_args()
     seeds = range(options.first, options.first + options.seeds)

@@ -140,6 +140,7 @@ pub(crate) async fn run(args: &HookArgs) -> Result<()> {
         HookCommand::List { room } => list(&client, output, room).await,
         HookCommand::Rotate { which, web } => {
             let hook = which.find(&client).await?;
+            warn_if_orphaned(&hook);
             let (origin, secret) = (web.origin(hook.kind())?, HookSecret::generate());
             client.rotate_hook(&hook, &secret).await.map_err(|error| match error.reason() {
                 Some("NOT_ALLOWED") if hook.kind() == HookKind::Incoming => {
@@ -155,6 +156,7 @@ pub(crate) async fn run(args: &HookArgs) -> Result<()> {
         }
         HookCommand::Resume { which, skip } => {
             let hook = which.find(&client).await?;
+            warn_if_orphaned(&hook);
             if hook.kind() == HookKind::Incoming {
                 return Err(Failure::usage("only outgoing webhooks and slash commands can be resumed").into());
             }
@@ -186,6 +188,14 @@ async fn create(client: &Client, output: Output, args: &CreateArgs) -> Result<()
     };
     let hook = client.create_hook(request, &secret).await.map_err(mark_new_secret)?;
     show_secret(output, &hook, &secret, origin)
+}
+
+fn warn_if_orphaned(hook: &Hook) {
+    if hook.orphaned && hook.kind() != HookKind::Incoming {
+        eprintln!(
+            "warning: this webhook's creator has left, so it receives nothing until you run `hansard hook adopt`"
+        );
+    }
 }
 
 async fn adopt(client: &Client, output: Output, old: Hook, url: Option<String>, web: &WebUrlArgs) -> Result<()> {

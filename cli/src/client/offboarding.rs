@@ -43,7 +43,7 @@ fn describe(kind: Kind) -> (&'static str, &'static str) {
         Kind::PushSubscriptions => ("push subscriptions", "deleted"),
         Kind::ScheduledMessages => ("scheduled messages", "not sent"),
         Kind::Bot => ("bot", "can only post; transfer it with `hansard people owner`"),
-        Kind::GuestBot => ("guest's bot", "stops working"),
+        Kind::GuestBot => ("guest's bot or webhook", "stops; it can be transferred or adopted"),
         Kind::DirectoryToken => ("SCIM token", "keeps working; replace it, then run `hansard token end`"),
         Kind::IncomingWebhook => ("incoming webhook", "keeps posting; a room owner can run `hansard hook adopt`"),
         Kind::OutgoingWebhook => ("outgoing webhook", "stops; a room owner can run `hansard hook adopt`"),

@@ -254,7 +254,11 @@ pub(crate) async fn run(
         Some(PeopleCommand::Ownerless) => return list_ownerless_bots(&client, options).await,
         Some(PeopleCommand::Owner { bot, owner }) => {
             let (bot, owner) = (bot_id(&client, &bot).await?, person_id(&client, &owner).await?);
-            let bot = client.set_bot_owner(&bot, &owner).await?;
+            let bot = client.set_bot_owner(&bot, &owner).await.inspect_err(|error| {
+                if error.reason() == Some("NOT_ALLOWED") {
+                    eprintln!("note: a bot can be transferred only while its owner is deactivated");
+                }
+            })?;
             eprintln!(
                 "note: the bot needs new secrets: its owner runs `hansard token create --for`, or `hansard hook adopt` for a webhook"
             );
