@@ -583,6 +583,14 @@ spec:
             description: >-
               An account may be stolen, or LDAP or SCIM tried to deactivate too many users. Run `hansard operator stopped`
               for details.
+        - alert: HansardPolicyGroupLeft
+          expr: time() - max(hansard_node_policy_group_left_timestamp_seconds > 0) < 3600
+          labels: {severity: ticket}
+          annotations:
+            runbook_url: https://docs.example.com/hansard/runbook/HansardPolicyGroupLeft.md
+            summary: An active user has left a group to which a policy rule applies.
+            description: >-
+              An information barrier or another rule may no longer cover the user. Run `hansard policy check` for details.
         - alert: HansardAccountFloods
           # Equals 3,000 messages above the per-account rate within five minutes.
           expr: sum(rate(hansard_router_flood_messages_total[5m])) > 10
