@@ -268,7 +268,7 @@ left, ReadAsOf: text reply
 ";
 
 const OPEN_TO_OWNERLESS_BOTS: &str = "GetAccount GetNotice GetClusterStatus SendMessage ListHistory MarkRead ListUnread \
-SyncRooms ReadAsOf CheckCommits GetCallSettings GetPeople GetRoom ListRooms LeaveRoom";
+SyncRooms ReadAsOf CheckCommits GetCallSettings StartCall GetPeople GetRoom ListRooms LeaveRoom";
 
 /// The values of the placeholders in [`CALLS`].
 struct Placeholders {

@@ -320,11 +320,12 @@ fn import_permit_is_given_only_for_import_actions_with_a_claim() {
             |level, actor, content: &Content| decide_import(level, 3, actor, &action, content).map(|it| it.rule());
         let is_witnessed = matches!(action, Action::BeginImport { .. });
         let expected = if is_witnessed { RuleId::OperatorsOperate } else { RuleId::OperatorsImport };
-        assert_eq!(rule(IMPORTS, ACTOR, &content), Ok(expected), "{name}");
-        assert_eq!(rule(IMPORTS - 1, ACTOR, &content), Err(Refusal::LevelTooLow), "{name}");
-        assert_eq!(rule(IMPORTS, PersonId::SYSTEM, &content), Err(Refusal::NotAllowed), "{name}");
+        let level = if matches!(action, Action::ImportTopic { .. }) { 5 } else { IMPORTS };
+        assert_eq!(rule(level, ACTOR, &content), Ok(expected), "{name}");
+        assert_eq!(rule(level - 1, ACTOR, &content), Err(Refusal::LevelTooLow), "{name}");
+        assert_eq!(rule(level, PersonId::SYSTEM, &content), Err(Refusal::NotAllowed), "{name}");
         let unclaimed = Content { imported: None, ..content };
-        assert_eq!(rule(IMPORTS, ACTOR, &unclaimed), Err(Refusal::InvalidContent), "{name}");
+        assert_eq!(rule(level, ACTOR, &unclaimed), Err(Refusal::InvalidContent), "{name}");
     }
     for (name, action, content, _) in actions() {
         assert_eq!(decide_import(IMPORTS, 0, ACTOR, &action, &content), Err(Refusal::NotAllowed), "{name}");
