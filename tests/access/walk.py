@@ -7,6 +7,7 @@ import time
 
 from company import HOOK_HOST, OPERATOR, Refused, in_days, wait
 from model import Account, Credential, Model, Room, is_unrestricted, may_post, receives
+from scheduled import ScheduledMessages
 
 # How long a change may take to reach the router. A message that leaks meanwhile stays readable, and is still found.
 SETTLE_SECONDS = 5
@@ -40,7 +41,7 @@ class Walk:
             _, *arguments = self.random.choice([choice for choice in choices if choice[0] == step])
             self.log.append(" ".join([f"{number}: {step.__name__}", *map(describe, arguments)]))
             try:
-                step(*arguments)
+                self.take(step, arguments)
             except (Refused, AssertionError, TimeoutError) as error:
                 return "\n".join([*self.log, repr(error)])
             for room in self.model.rooms:
@@ -52,6 +53,14 @@ class Walk:
                     return "\n".join(self.log + differences)
                 time.sleep(0.2)
         return ""
+
+    def take(self, step, arguments):
+        if step not in (self.exclude, self.deactivate, self.transfer):
+            step(*arguments)
+            return
+        scheduled = ScheduledMessages(self.company, self.model, self.keeper)
+        step(*arguments)
+        scheduled.check()
 
     def choices(self):
         model = self.model
