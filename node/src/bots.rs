@@ -30,7 +30,7 @@ pub(crate) fn delegation_of(node: &Node, meta: &ShardRows, account: PersonId) ->
 pub(crate) const fn restriction(delegation: Delegation) -> Option<Refusal> {
     match delegation {
         Delegation::Full => None,
-        Delegation::Webhook => Some(Refusal::NotAllowed),
+        Delegation::Webhook { .. } => Some(Refusal::NotAllowed),
         Delegation::Ownerless => Some(Refusal::OwnerGone),
         Delegation::Ended => Some(Refusal::PersonInactive),
     }

@@ -176,7 +176,10 @@ pub(crate) async fn build(
         ..LinkHello::default()
     };
     let Seams { transport, clock, entropy } = seams.clone();
-    let auth = Auth::new(config, directory.clone(), transport.clone(), clock.clone(), metrics.clone()).await?;
+    let refusals = Arc::new(Refusals::new(clock.clone(), entropy.clone(), metrics.clone()));
+    let auth =
+        Auth::new(config, directory.clone(), transport.clone(), clock.clone(), metrics.clone(), refusals.clone())
+            .await?;
     let upstream = Arc::new(Upstream::new(directory.clone(), seams.clone(), tls, hello, metrics.clone()));
     let threads = tokio::runtime::Handle::current().metrics().num_workers();
     let hubs = Hubs::new(config.rings_bytes, config.capacity.presence_followers, threads);
@@ -184,7 +187,6 @@ pub(crate) async fn build(
     let store = Store::open(config)?;
     let sessions = Arc::new(Sessions::new(config.rates, config.message_rates));
     let hubs = Arc::new(hubs.with_interest(sessions.interest.clone()));
-    let refusals = Arc::new(Refusals::new(clock.clone(), entropy.clone(), metrics.clone()));
     let identity = Arc::new(Identity {
         auth,
         directory,

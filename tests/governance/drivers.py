@@ -40,7 +40,6 @@ class Sample:
         # The bytes that readers receive. For a picture, the driver replaces them with the router's encoding.
         self.value = self.marker.encode()
         self.room = self.emoji = self.group = self.bot = self.file_seq = ""
-        self.will_be_replaced = False
 
     def write(self) -> "Sample":
         self.driver.write(self, self.marker)
@@ -262,15 +261,6 @@ def create_incoming_hook(sample: Sample, name: str) -> str:
     return f"/hooks/{sample.room}{secret.hex()}"
 
 
-def create_named_hook(sample: Sample, name: str) -> None:
-    if not sample.will_be_replaced:
-        create_incoming_hook(sample, name)
-        return
-    # An incoming webhook's bot can only post (ADR 54), so only the other kinds can replace their names.
-    secret, url = base64.b64encode(random.randbytes(32)).decode(), f"https://{HOOK_HOST}/"
-    create_hook(sample, kind="HOOK_KIND_COMMAND", name=name, command="named", url=url, signingSecret=secret)
-
-
 def create_command(sample: Sample, text: str) -> None:
     secret, url = base64.b64encode(random.randbytes(32)).decode(), f"https://{HOOK_HOST}/"
     create_hook(sample, kind="HOOK_KIND_COMMAND", name="command", command=text, url=url, signingSecret=secret)
@@ -336,7 +326,7 @@ DRIVERS = {
     "CreateCustomGroupRequest.name": Driver(create_group, rename_group, reaches_guests=False),
     "RenameCustomGroupRequest.name": Driver(rename_group, rename_group, reaches_guests=False),
     "CreateBotRequest.name": Driver(create_bot, rename_bot),
-    "CreateHookRequest.name": Driver(create_named_hook, rename_bot),
+    "CreateHookRequest.name": Driver(create_incoming_hook, rename_bot),
     "CreateHookRequest.command": Driver(create_command, revoke_hook),
     "/hooks.text": hook_body("text"),
     "/hooks.username": hook_body("username"),

@@ -110,20 +110,16 @@ class Matrix:
 
         self.each(guard, step)
 
-    def publish(
-        self, team: str, field: str, prefix: str = "", readers: tuple[str, ...] = (), will_be_replaced: bool = False
-    ) -> Sample:
+    def publish(self, team: str, field: str, prefix: str = "", readers: tuple[str, ...] = ()) -> Sample:
         """Writes a value, and checks that its audience can read it. This is the positive control of every cell."""
-        sample = Sample(self.cluster, field, author(team, field), prefix, readers)
-        sample.will_be_replaced = will_be_replaced
-        sample.write()
+        sample = Sample(self.cluster, field, author(team, field), prefix, readers).write()
         assert sample.is_visible_to(sample.intended_reader()), "control: the intended reader cannot read the value"
         assert not (sample.driver.is_private and sample.is_visible_to(COLLEAGUE)), "a colleague reads a private value"
         return sample
 
     def prepare(self, guard: str, team: str, prefix: str = "", replace: bool = False) -> None:
         def step(field: str) -> None:
-            sample = self.samples[guard, field] = self.publish(team, field, prefix, will_be_replaced=replace)
+            sample = self.samples[guard, field] = self.publish(team, field, prefix)
             if replace:
                 sample.replace()
 

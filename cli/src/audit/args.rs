@@ -305,7 +305,7 @@ pub(crate) struct LogArgs {
     /// Filter by case number.
     #[arg(long, default_value = "")]
     pub(crate) case: String,
-    /// Filter by user.
+    /// Filter by the user who acted.
     #[arg(long, default_value = "")]
     pub(crate) person: String,
     /// Filter by kind of event, such as auditor_read.

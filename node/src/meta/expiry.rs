@@ -6,7 +6,7 @@ use std::time::Duration;
 use hansard_domain::limits::MAX_PAGE;
 use hansard_domain::meta::compliance::approvals::open_approval_requests;
 use hansard_domain::meta::compliance::policy::{self, PolicyAction};
-use hansard_domain::meta::identity::{AccountAction, Attribute, Attributes, overdue_accounts};
+use hansard_domain::meta::identity::{AccountAction, Attribute, Attributes, is_backfill_pending, overdue_accounts};
 use hansard_domain::meta::{MetaAction, MetaOutcome};
 
 use super::commands::by_system;
@@ -37,6 +37,7 @@ pub(crate) async fn run(node: &ClusterMember) {
                 }
             }
         }
+        complete_indexes(node, &meta).await;
         end_contacts(node, &meta, now_us).await;
         end_accounts(node, &meta, now_us).await;
     }
@@ -59,16 +60,23 @@ async fn end_accounts(node: &ClusterMember, meta: &MetaShard, now_us: i64) {
     }
 }
 
-/// Ends expired contacts (approvals for two users to message each other), one page per round, so that the expiry
-/// appears in the audit log. Contacts that predate the expiry index are added to the index first.
-async fn end_contacts(node: &ClusterMember, meta: &MetaShard, now_us: i64) {
+/// Completes the indexes that an upgrade introduces: those of contact expiries and of former groups. One command
+/// advances both.
+async fn complete_indexes(node: &ClusterMember, meta: &MetaShard) {
     let has_policy = meta.view().borrow().policy_version > 0;
-    while has_policy && matches!(meta.read_applied(policy::are_indexed).await, Ok(false)) {
+    while has_policy && matches!(meta.read_applied(policy::are_indexed).await, Ok(false))
+        || matches!(meta.read_applied(is_backfill_pending).await, Ok(true))
+    {
         let index = by_system(node, MetaAction::Policy(PolicyAction::IndexContacts));
         if !matches!(meta.propose(index).await, Ok(MetaOutcome::Committed { .. })) {
             return;
         }
     }
+}
+
+/// Ends expired contacts (approvals for two users to message each other), one page per round, so that the expiry
+/// appears in the audit log.
+async fn end_contacts(node: &ClusterMember, meta: &MetaShard, now_us: i64) {
     let Ok(expired) = meta.read_applied(move |rows| policy::overdue(rows, MAX_PAGE, now_us)).await else { return };
     for pair in expired {
         match meta.propose(by_system(node, MetaAction::Policy(PolicyAction::EndContact(pair)))).await {

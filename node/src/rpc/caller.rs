@@ -44,8 +44,13 @@ pub(super) fn no_principal() -> Status {
     crate::error::invalid("the call has no principal")
 }
 
+/// Returns the user whom a call names, whether or not they still have access.
+pub(super) fn person(principal: &wire::Principal) -> Result<PersonId, Status> {
+    Ok(id_of_bytes("person", &principal.person)?)
+}
+
 pub(super) fn check(node: &Node, principal: &wire::Principal, view: &MetaView) -> Result<Principal, Status> {
-    let person: PersonId = id_of_bytes("person", &principal.person)?;
+    let person = person(principal)?;
     check_person(person, principal.epoch, view, &node.deferrals.waiting())?;
     Ok(Principal { person, operator: principal.operator, provision: principal.provision, is_restricted: false })
 }

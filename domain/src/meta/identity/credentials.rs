@@ -5,7 +5,7 @@ use bytes::Bytes;
 use super::roles::{check_can_reset, is_privileged};
 use super::social::profile;
 use super::withdrawal;
-use super::{accounts, directory_token, enrolment, push, revocation, roles};
+use super::{accounts, directory_token, enrolment, invitees, push, revocation, roles};
 use crate::base::ids::{CredentialId, PersonId};
 use crate::base::refusal::Refusal;
 use crate::level::{GOVERNED_CONTENT, SECOND_FACTOR, TWO_PERSON_RULE};
@@ -268,6 +268,9 @@ pub(in crate::meta) fn accept(
             if guest_attributes.has(Attribute::Inactive) {
                 return Ok(Err(Refusal::PersonInactive));
             }
+            if invitees::is_void(&found, |table, key| cx.stage.get(table, key))? {
+                return Ok(Err(Refusal::CredentialUnknown));
+            }
             // The user may have gained privileges since the invitation was created.
             if found.person != PersonId::SYSTEM && is_privileged(cx, guest, &guest_attributes)? {
                 return Ok(Err(Refusal::IsOperator));
@@ -287,6 +290,7 @@ pub(in crate::meta) fn accept(
             if let Err(refusal) = accounts::make(cx, person, OWN_ISSUER, &invitation.to_string(), &account)? {
                 return Ok(Err(refusal));
             }
+            invitees::record_inviter(cx, found.person, person);
             if cx.level >= GOVERNED_CONTENT && account.get(Attribute::Name) != from_invitation(Attribute::Name) {
                 // The invitee chose another name. Keep the invitation's name as the one that the company assigned.
                 let made = users::account(cx.stage, person)?;

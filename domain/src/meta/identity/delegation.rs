@@ -16,8 +16,9 @@ pub use crate::meta::rows::bots::bots_after;
 pub enum Delegation {
     /// The account is a user, or the bot of an active user.
     Full,
-    /// The bot belongs to an incoming webhook, and may only post.
-    Webhook,
+    /// The bot belongs to an incoming webhook, and may only post. While its owner is active, it may also
+    /// change its own profile.
+    Webhook { has_owner: bool },
     /// The bot's owner is deactivated. It may only post, so that a team's alerts continue.
     Ownerless,
     /// The bot's owner is a deactivated guest. It may do nothing.
@@ -37,7 +38,7 @@ impl Delegation {
         Ok(if has_left && is_guest(&owner) {
             Self::Ended
         } else if own.has(Attribute::PostOnly) {
-            Self::Webhook
+            Self::Webhook { has_owner: !has_left }
         } else if has_left {
             Self::Ownerless
         } else {

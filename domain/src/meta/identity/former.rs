@@ -80,6 +80,11 @@ pub(in crate::meta) fn start_backfill(cx: &mut Cx<'_, '_>) {
     put_remaining(cx, (0, cx.stage.warm.head.size));
 }
 
+/// Whether part of the earlier audit log has yet to be searched. Every change to `meta` searches one more part.
+pub fn is_backfill_pending<R: Rows>(rows: &R) -> Result<bool, R::Error> {
+    Ok(rows.get(Table::Keeping, &key(row_kind::FORMER_BACKFILL, &[0; 16]))?.is_some())
+}
+
 /// Searches the next part of the earlier audit log for users who left groups.
 pub(in crate::meta) fn backfill(cx: &mut Cx<'_, '_>) -> Result<(), ReadFailed> {
     let (start, end): (u64, u64) = stored(cx.stage.get(Table::Keeping, &key(row_kind::FORMER_BACKFILL, &[0; 16]))?);

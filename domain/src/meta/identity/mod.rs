@@ -14,6 +14,7 @@ pub(super) mod enrolment;
 mod expiry;
 pub(super) mod former;
 pub(super) mod groups;
+mod invitees;
 #[cfg(test)]
 mod merge_and_role_tests;
 pub mod push;
@@ -36,10 +37,12 @@ pub use super::model::credential::{
     Credential, CredentialKind, DIRECTORY_SUBJECT, OWN_ISSUER, UPLOAD_SECRET_ID, id_of_hash, passkey_id, password_id,
     totp_id,
 };
-pub use super::rows::users::principal_of;
+pub use super::rows::users::{is_operator, principal_of};
 pub use digest_settings::{DigestSettings, MAX_AFTER_HOURS};
 pub use directory_token::first_sign_in_change;
 pub use expiry::overdue_accounts;
+pub use former::is_backfill_pending;
+pub use invitees::invited_by;
 pub use read::{
     Group, SearchPage, count_users, credential, credential_by_session, credentials_of, find_group, find_groups,
     find_people, group, groups, groups_of, members_of, notes, owned_bots, person_by_external_id, person_by_user_name,

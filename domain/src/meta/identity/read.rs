@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 
 use super::delegation::Delegation;
+use super::invitees;
 use crate::base::ids::{CredentialId, GroupId, PersonId};
 use crate::limits::MAX_PAGE;
 use crate::lookup::listing::{Listing, ids_after};
@@ -196,9 +197,11 @@ fn matches_all(item_words: &BTreeSet<String>, prefixes: &[String]) -> bool {
     prefixes.iter().all(|prefixes| item_words.iter().any(|word| word.starts_with(prefixes.as_str())))
 }
 
+/// Returns a credential, unless it is a void reset link.
 pub fn credential<R: Rows>(rows: &R, id: CredentialId) -> Result<Option<Credential>, R::Error> {
-    let row = rows.get(Table::Credential, id.as_bytes())?;
-    Ok(row.map(|row| expect_intact(Credential::decode(&row), Table::Credential)))
+    let Some(row) = rows.get(Table::Credential, id.as_bytes())? else { return Ok(None) };
+    let found = expect_intact(Credential::decode(&row), Table::Credential);
+    Ok((!invitees::is_void(&found, |table, key| rows.get(table, key))?).then_some(found))
 }
 
 /// Returns the browser session that has this session id at the identity provider.

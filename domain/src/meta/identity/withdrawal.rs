@@ -1,7 +1,7 @@
 //! Ends the credentials that a user has delegated, when the user's own access changes (ADR 54).
 
 use super::delegation::is_guest;
-use super::{former, revocation};
+use super::{former, invitees, revocation};
 use crate::base::ids::{CredentialId, PersonId};
 
 use crate::level::WITHDRAWN_ACCESS;
@@ -46,6 +46,7 @@ pub(super) fn follow_change(
 
 fn deactivate(cx: &mut Cx<'_, '_>, person: PersonId, attributes: &Attributes) -> Result<(), ReadFailed> {
     delete_credentials(cx, person, |_, found| found.kind == CredentialKind::Invitation)?;
+    invitees::void_links(cx, person);
     if is_guest(attributes) {
         for bot in current_bots(cx, person)? {
             revoke_bot(cx, bot)?;
@@ -63,6 +64,9 @@ fn reactivate(cx: &mut Cx<'_, '_>, person: PersonId) -> Result<(), ReadFailed> {
             revoke_bot(cx, bot)?;
         }
     }
+    // Routers have cached the account as deactivated.
+    revocation::restart_sessions(cx.stage, cx.view, person);
+    invitees::void_earlier_links(cx, person)?;
     former::release_groups(cx, person)
 }
 

@@ -7,6 +7,7 @@ use crate::base::ids::{GroupId, PersonId};
 use crate::base::refusal::Refusal;
 use crate::level::WITHDRAWN_ACCESS;
 use crate::meta::command::MetaAction;
+use crate::meta::command::policy::PolicyAction;
 use crate::meta::model::approval::ApprovalAction;
 use crate::meta::model::policy::{Policy, PolicySpec, second_factor::SecondFactor};
 use crate::meta::testkit::{ANN, BEN, CID, OLGA, OPERATE, World, invitation, token, two_operators};
@@ -96,4 +97,37 @@ fn token_cannot_occupy_the_id_of_another_credential() {
         world.refused(OLGA, OPERATE, AccountAction::EndCredential(UPLOAD_SECRET_ID)),
         Refusal::CredentialUnknown
     );
+}
+
+#[test]
+fn index_command_completes_the_search_for_former_groups() {
+    let mut world = two_operators();
+    for _ in 0..3_000 {
+        let changes = Attributes::default().with(Attribute::Office, "Denver");
+        world.ok(ANN, OWN, AccountAction::ChangeAccount { person: ANN, revision: 0, changes });
+    }
+    world.run(PersonId::SYSTEM, 0, MetaAction::Policy(PolicyAction::IndexContacts));
+    let mut world = upgrade(world);
+    assert!(former::is_backfill_pending(&world.rows).unwrap());
+    world.run(PersonId::SYSTEM, 0, MetaAction::Policy(PolicyAction::IndexContacts));
+    assert!(!former::is_backfill_pending(&world.rows).unwrap());
+}
+
+#[test]
+fn rows_about_invitees_match_the_golden_file() {
+    let mut world = upgrade(two_operators());
+    let (person, attributes) =
+        (PersonId::from_bytes([9; 16]), Attributes::default().with(Attribute::UserName, "guest"));
+    world.ok(BEN, OPERATE, invitation([3; 32], BEN, false));
+    let invitation = super::id_of_hash(&[3; 32]);
+    world.ok(
+        person,
+        RuleId::InvitedEnter,
+        AccountAction::AcceptInvitation { invitation, person, attributes, data: "hash".into() },
+    );
+    let changes = Attributes::default().with(Attribute::Inactive, [1]);
+    world.ok(OLGA, OPERATE, AccountAction::ChangeAccount { person, revision: 0, changes });
+    assert_eq!(super::invited_by(&world.rows, BEN).unwrap(), [person]);
+    let lines: Vec<_> = rows_of(&world.rows).into_iter().filter(|(name, _)| name.starts_with("Keeping")).collect();
+    golden("level5_invitees.hex", &lines);
 }

@@ -55,6 +55,10 @@ pub(crate) mod row_kind {
     pub(crate) const FORMER_BACKFILL: u8 = 29;
     /// A single row: when an active user last left a group to which a rule applies.
     pub(crate) const LAST_EXEMPTION: u8 = 30;
+    /// Keyed by user: when they were last deactivated.
+    pub(crate) const DEACTIVATED: u8 = 31;
+    /// Keyed by inviter and user: who has accepted whose invitation.
+    pub(crate) const INVITED: u8 = 32;
 }
 
 pub(crate) fn key(row_kind: u8, id: &[u8; 16]) -> [u8; 17] {

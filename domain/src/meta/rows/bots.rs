@@ -135,7 +135,7 @@ fn link(stage: &mut Stage<'_>, owner: PersonId, bot: PersonId) {
     }
 }
 
-fn linked<R: Rows>(rows: &R, kind: u8, from: PersonId) -> Result<BTreeSet<PersonId>, R::Error> {
+pub(in crate::meta) fn linked<R: Rows>(rows: &R, kind: u8, from: PersonId) -> Result<BTreeSet<PersonId>, R::Error> {
     let (prefix, mut found) = (key(kind, from.as_bytes()), BTreeSet::new());
     rows.scan(Table::Keeping, &prefix, &keys::end_of(&prefix), false, &mut |pair, _| {
         found.extend(PersonId::from_slice(&pair[prefix.len()..]));

@@ -95,7 +95,7 @@ pub(in crate::meta) fn is_actor(cx: &Cx<'_, '_>, person: PersonId) -> Result<boo
 }
 
 /// Whether a user is an operator, through an approval request or a claim from the identity provider.
-pub(in crate::meta) fn is_operator(attributes: &Attributes, time_us: i64) -> bool {
+pub fn is_operator(attributes: &Attributes, time_us: i64) -> bool {
     attributes.has(Attribute::Operator) || has_operator_claim(attributes, time_us)
 }
 

@@ -2,7 +2,8 @@
 
 use std::{sync::Arc, time::Duration};
 
-use hansard_domain::{RequestId, ShardId};
+use hansard_domain::meta::identity::delegation::Delegation;
+use hansard_domain::{PersonId, RequestId, ShardId};
 use hansard_proto::{
     cluster::v1::{self as wire, node_call::Call, node_reply::Outcome},
     convert::{self, optional_id_of_bytes},
@@ -90,14 +91,20 @@ fn serves_isolated(node: &Node, shard: ShardId) -> bool {
 
 async fn dispatch(node: &Arc<Node>, call: wire::NodeCall, confirmed: Confirmed) -> Result<Outcome, Status> {
     let view = node.member.view().ok_or_else(|| reply::not_leader(None))?;
+    // A report is about the user, not on their behalf, so it is recorded even if their access has ended meanwhile.
+    if let Some(Call::ReportRefusals(report)) = &call.call {
+        let person = caller::person(call.principal.as_ref().ok_or_else(no_principal)?)?;
+        return report_refusals(node, &addressed_shard(node, &view, &call)?, person, report).await;
+    }
     let mut principal = call.principal.as_ref().map(|principal| caller::check(node, principal, &view)).transpose()?;
     let body = call.call.as_ref().ok_or_else(|| crate::error::invalid("the call is empty"))?;
     if let Some(bot) = &mut principal
         && call.principal.as_ref().is_some_and(|caller| !caller.owner.is_empty())
-        && let Some(refusal) = restricted_bots::restriction(node, *bot).await?
+        && let delegation = restricted_bots::delegation(node, *bot).await?
+        && delegation != Delegation::Full
     {
         *bot = Principal { is_restricted: true, operator: false, ..*bot };
-        if let Some(response) = restricted_bots::response(&call, *bot, refusal) {
+        if let Some(response) = restricted_bots::response(&call, *bot, delegation) {
             return response;
         }
     }
@@ -220,7 +227,7 @@ async fn in_shard(node: &Arc<Node>, shard: &ShardHandle, principal: Principal, c
         Call::ImportItems(params) => {
             Box::pin(imports::items(node, shard, principal, params)).await.map(Outcome::Response)
         }
-        Call::ReportRefusals(report) => report_refusals(node, shard, principal, report).await,
+
         Call::ReadHistory(params) => history::read(node, shard, principal, params).await.map(Outcome::History),
         Call::ReadFile(params) => history::read_file(shard, principal, params).await.map(Outcome::File),
         Call::CheckRooms(params) => policy::check_rooms(node, shard, principal, params).await.map(Outcome::SplitRooms),
@@ -246,13 +253,13 @@ async fn in_shard(node: &Arc<Node>, shard: &ShardHandle, principal: Principal, c
 async fn report_refusals(
     node: &Node,
     shard: &ShardHandle,
-    principal: Principal,
+    person: PersonId,
     report: &wire::ReportRefusals,
 ) -> Result<Outcome, Status> {
     let request = optional_id_of_bytes("request_id", &report.request_id)?;
     let request = request.unwrap_or_else(|| RequestId::from_bytes(node.member.random_bytes()));
     let counted = RefusalReport {
-        person: principal.person,
+        person,
         room: None,
         reason: refusals::of_reason(&report.reason),
         count: report.count,

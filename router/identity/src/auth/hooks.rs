@@ -46,8 +46,7 @@ impl Auth {
             };
             holder = Holder::read(page.people.first().ok_or_else(|| unexpected_response().into_status())?)?;
         }
-        holder.check_active()?;
-        self.check_zone(&holder)?;
+        self.check_account(&holder)?;
         Ok(Principal { notice: holder.notice, owner: holder.principal().owner, ..principal })
     }
 }

@@ -33,6 +33,7 @@ use hansard_router_base::directory::{Directory, Target};
 use hansard_router_base::limits::TOKEN_LEEWAY_S;
 use hansard_router_base::metrics::{Metrics, ReasonLabel};
 use hansard_router_base::principal::{Principal, Scopes};
+use hansard_router_base::refusals::Refusals;
 use hansard_router_base::refuse;
 use hansard_router_base::upstream::Upstream;
 use hansard_runtime::Clock;
@@ -108,6 +109,7 @@ pub struct Auth {
     directory: Arc<Directory>,
     clock: Arc<dyn Clock>,
     metrics: Arc<Metrics>,
+    refusals: Arc<Refusals>,
     /// This router's zone. External users may sign in only at routers in the DMZ.
     zone: Zone,
 }
@@ -123,6 +125,7 @@ impl Auth {
         transport: Arc<dyn Transport>,
         clock: Arc<dyn Clock>,
         metrics: Arc<Metrics>,
+        refusals: Arc<Refusals>,
     ) -> Result<Self, KeysError> {
         let issuer = Issuer::new(&config.issuer, config.jwks_ca.clone(), transport.clone());
         let source = source(config, transport)?;
@@ -145,7 +148,7 @@ impl Auth {
         let (people, own) =
             (PersonCache::new(config.capacity.cached_people), OwnTokens::new(config.capacity.cached_tokens));
         let issuer = if config.issuer.is_empty() { OWN_ISSUER } else { &config.issuer }.into();
-        Ok(Self { keys, rules, issuer, people, own, directory, clock, metrics, zone: config.zone() })
+        Ok(Self { keys, rules, issuer, people, own, directory, clock, metrics, refusals, zone: config.zone() })
     }
 
     /// The issuer of the company's tokens; the cluster itself if none is configured.
@@ -271,8 +274,7 @@ impl Auth {
             program: held.credential.kind != CredentialKind::Browser,
             owner: account.id(Attribute::Owner),
         };
-        holder.check_active()?;
-        self.check_zone(holder)?;
+        self.check_account(holder)?;
         self.check_revoked(&principal, 0).map_err(|error| self.rejected(error))?;
         self.metrics.admitted.inc();
         Ok(principal)
@@ -393,8 +395,7 @@ impl Auth {
             return Err(refuse::unexpected_response().into_status());
         };
         let holder = Holder::read(&view)?;
-        holder.check_active()?;
-        self.check_zone(&holder)?;
+        self.check_account(&holder)?;
         let known = &holder.account.attributes;
         let (operator, claimed_s) = (known.has(Attribute::Operator), known.number(Attribute::Claimed).unwrap_or(0));
         let denied = claimed_s < 0;
@@ -434,11 +435,14 @@ impl Auth {
         }
     }
 
-    fn check_zone(&self, holder: &Holder) -> Result<(), Status> {
-        match holder.zone() == Zone::Outside && self.zone != Zone::Dmz {
-            true => Err(status::from_refusal(Refusal::WrongZone)),
-            false => Ok(()),
-        }
+    /// Refuses a user who is deactivated, or who may not use this router, and records the refusal.
+    fn check_account(&self, holder: &Holder) -> Result<(), Status> {
+        let checked =
+            holder.check_active().and_then(|()| match holder.zone() == Zone::Outside && self.zone != Zone::Dmz {
+                true => Err(status::from_refusal(Refusal::WrongZone)),
+                false => Ok(()),
+            });
+        checked.inspect_err(|refused| self.refusals.add(&holder.principal(), refused))
     }
 
     fn rejected(&self, error: TokenError) -> Status {

@@ -6,6 +6,7 @@ use aws_lc_rs::signature::{self, EcdsaKeyPair, Ed25519KeyPair, KeyPair, RsaKeyPa
 use data_encoding::BASE64URL_NOPAD;
 use hansard_domain::PersonId;
 use hansard_runtime::Metrics as Registry;
+use hansard_runtime::SeededEntropy;
 use hansard_runtime::clock::ManualClock;
 use hansard_runtime::net::TcpTransport;
 use jsonwebtoken::DecodingKey;
@@ -120,7 +121,9 @@ impl Fixture {
         let transport = Arc::new(TcpTransport);
         // The directory's clock is far in the future, so it never caps a revocation time that a test uses.
         let directory = Arc::new(Directory::new(Arc::new(ManualClock::new(i64::MAX / 2))));
-        let auth = Auth::new(&config, directory, transport, clock.clone(), Arc::new(metrics)).await.unwrap();
+        let metrics = Arc::new(metrics);
+        let refusals = Arc::new(Refusals::new(clock.clone(), Arc::new(SeededEntropy::new(1)), metrics.clone()));
+        let auth = Auth::new(&config, directory, transport, clock.clone(), metrics, refusals).await.unwrap();
         Self { auth, clock, dir }
     }
 

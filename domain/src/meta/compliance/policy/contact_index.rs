@@ -4,6 +4,7 @@
 use super::rows::{Contact, contact_key, head, pair_of, put_head};
 use crate::base::ids::PersonId;
 use crate::base::refusal::Refusal;
+use crate::level::WITHDRAWN_ACCESS;
 use crate::limits::CONTACTS_AT_ONCE;
 use crate::meta::context::{Checked, Cx};
 use crate::model::policy_head::IndexedContacts;
@@ -60,7 +61,10 @@ pub(super) fn skip_backfill_if_empty(cx: &mut Cx<'_, '_>) -> Result<(), ReadFail
 /// Backfills the next batch of older contacts into the index.
 pub(super) fn backfill(cx: &mut Cx<'_, '_>) -> Checked {
     let mut head = head(cx.stage)?;
-    let IndexedContacts::UpTo(last) = head.contacts else { return Ok(Err(Refusal::InvalidAction)) };
+    let IndexedContacts::UpTo(last) = head.contacts else {
+        // From this level, the command also serves to advance the search for former groups.
+        return Ok(if cx.level >= WITHDRAWN_ACCESS { Ok(()) } else { Err(Refusal::InvalidAction) });
+    };
     let (from, mut next) = (last.map_or_else(Vec::new, |last| keys::after(&last)), Vec::new());
     cx.stage.rows.scan(Table::Contact, &from, &keys::end_of(&[]), false, &mut |key, _| {
         next.push(<[u8; 32]>::try_from(key).expect("keys of this table are two people"));

@@ -2,7 +2,9 @@
 
 use std::sync::Arc;
 
+use hansard_domain::Kind;
 use hansard_domain::Refusal;
+use hansard_domain::meta::identity::delegation::Delegation;
 use hansard_proto::cluster::v1::{self as wire, node_call::Call, node_reply::Outcome};
 use hansard_proto::{methods::Unary, rpc::Status, status, v1};
 
@@ -22,20 +24,29 @@ const READS: [&str; 7] = [
     v1::GetNoticeRequest::PATH,
 ];
 
-/// Returns the refusal that a restricted bot gets, or `None` if the bot is not restricted.
-pub(crate) async fn restriction(node: &Arc<Node>, bot: Principal) -> Result<Option<Refusal>, Status> {
+pub(crate) async fn delegation(node: &Arc<Node>, bot: Principal) -> Result<Delegation, Status> {
     let shared = node.clone();
     let delegation = replica(node)?.read_applied(move |rows| bots::delegation_of(&shared, rows, bot.person)).await;
-    delegation.map(bots::restriction).map_err(reply::reading)
+    delegation.map_err(reply::reading)
 }
 
 /// Returns the response for a restricted bot, or `None` if the call is open to it.
-pub(crate) fn response(call: &wire::NodeCall, bot: Principal, refusal: Refusal) -> Option<Result<Outcome, Status>> {
+pub(crate) fn response(
+    call: &wire::NodeCall,
+    bot: Principal,
+    delegation: Delegation,
+) -> Option<Result<Outcome, Status>> {
+    let refusal = bots::restriction(delegation)?;
     let is_open = match call.call.as_ref()? {
-        Call::ReportRefusals(_) | Call::Ping(_) => true,
+        Call::Ping(_) => true,
         // Respond as if the bot had left the room, which also ends any subscription on its behalf.
         Call::ReadHistory(params) if !call.as_of => {
-            let ended = wire::HistoryPage { to_seq: params.after_seq, ended: true, ..wire::HistoryPage::default() };
+            let ended = wire::HistoryPage {
+                to_seq: params.after_seq,
+                head_seq: params.after_seq,
+                ended: true,
+                ..wire::HistoryPage::default()
+            };
             return Some(Ok(Outcome::History(ended)));
         }
         _ if refusal == Refusal::PersonInactive => false,
@@ -45,6 +56,13 @@ pub(crate) fn response(call: &wire::NodeCall, bot: Principal, refusal: Refusal) 
             READS.contains(&method.as_str())
         }
         Call::FindOutcome(_) | Call::ReadPeople(_) | Call::ReadNotes(_) | Call::ReadStatus(_) => true,
+        // A bot can change only its own account.
+        Call::ChangeMeta(change)
+            if change.kind == u32::from(Kind::AccountChanged.number())
+                && delegation == (Delegation::Webhook { has_owner: true }) =>
+        {
+            true
+        }
         // A directory token is the company's credential. If it ended with its creator, all deprovisioning would stop.
         Call::ChangeMeta(_)
         | Call::ResolvePerson(_)
