@@ -48,6 +48,8 @@ fn describe(kind: Kind) -> (&'static str, &'static str) {
         Kind::IncomingWebhook => ("incoming webhook", "keeps posting; a room owner can run `hansard hook adopt`"),
         Kind::OutgoingWebhook => ("outgoing webhook", "stops; a room owner can run `hansard hook adopt`"),
         Kind::OwnedRoom => ("room without another owner", "stays; name an owner with `hansard room owner`"),
+        Kind::Role => ("operator or records officer roles", "prevent the offboarding; remove them first"),
+        Kind::InvitedGuest => ("invited guest", "keeps their access; offboard them too if they should leave"),
         Kind::Memberships => ("room memberships", "give no access; the messages stay"),
     }
 }

@@ -1,6 +1,6 @@
 //! Copies the attachments of an export's messages out of the encrypted file store.
 
-use std::collections::HashMap;
+use std::collections::{BTreeSet, HashMap};
 use std::fs;
 use std::path::Path;
 use std::pin::pin;
@@ -79,7 +79,8 @@ async fn file_states(
         next = next.min(index);
         states.insert((room, seq), FileStates::default());
     }
-    let mut follow = record.follow(shard, next);
+    let rooms = states.keys().map(|(room, _)| room.parse()).collect::<Result<BTreeSet<_>, _>>()?;
+    let mut follow = record.follow(shard, next).of_rooms(rooms.into_iter().collect());
     while next < end {
         for entry in follow.next().await? {
             next = entry.header.index + 1;

@@ -19,7 +19,6 @@ mod subject;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
-use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Mutex, PoisonError};
 
 use hansard_domain::read::RecordEntry;
@@ -46,7 +45,8 @@ pub(crate) struct Export {
     /// The shards whose omission has been logged.
     skipped: Mutex<BTreeSet<ShardId>>,
     files: Mutex<BTreeMap<ShardId, LinesFile>>,
-    read: AtomicU64,
+    /// The index up to which each shard has been read.
+    read: Mutex<BTreeMap<ShardId, u64>>,
 }
 
 impl Export {
@@ -60,13 +60,13 @@ impl Export {
             may_skip: scope.may_skip(),
             skipped: Mutex::default(),
             files: Mutex::default(),
-            read: AtomicU64::new(0),
+            read: Mutex::default(),
         }
     }
 
     /// Returns the number of entries read, selected or not, including those of earlier runs.
     pub(crate) fn read(&self) -> u64 {
-        self.read.load(Ordering::Relaxed)
+        self.read.lock().unwrap_or_else(PoisonError::into_inner).values().sum()
     }
 
     fn selects(&self, entry: &RecordEntry) -> bool {
@@ -94,6 +94,10 @@ impl Worker for Export {
         &self.name
     }
 
+    fn rooms(&self) -> Vec<RoomId> {
+        self.rooms.iter().copied().collect()
+    }
+
     fn follows(&self, shard: &ShardInfo) -> bool {
         let skips = self.may_skip && shard.is_withheld;
         if skips
@@ -111,7 +115,7 @@ impl Worker for Export {
             block_in_place(|| LinesFile::open(&path)).map_err(|error| RecordError::Work(format!("{error:#}")))?;
         // A user's memberships depend on entries that the file may lack, so the shard is read from its start.
         let next = if self.subjects.is_some() { 0 } else { lines.next };
-        self.read.fetch_add(next, Ordering::Relaxed);
+        self.read.lock().unwrap_or_else(PoisonError::into_inner).insert(shard, next);
         self.files.lock().unwrap_or_else(PoisonError::into_inner).insert(shard, lines);
         Ok(Some(next))
     }
@@ -121,7 +125,8 @@ impl Worker for Export {
         let next = self.files.lock().unwrap_or_else(PoisonError::into_inner).get(&shard).map_or(0, |lines| lines.next);
         line::write_all(&entries, |entry| self.selects(entry) && entry.header.index >= next, &mut text)
             .map_err(RecordError::Work)?;
-        self.read.fetch_add(entries.len() as u64, Ordering::Relaxed);
+        let reached = entries.last().map(|last| (shard, last.header.index + 1));
+        self.read.lock().unwrap_or_else(PoisonError::into_inner).extend(reached);
         if text.is_empty() {
             return Ok(());
         }

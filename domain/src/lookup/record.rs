@@ -1,6 +1,6 @@
 //! Reads a shard's audit log for workers: every entry, by index, without permission checks.
 
-use std::collections::HashMap;
+use std::collections::{BTreeSet, HashMap};
 
 use bytes::Bytes;
 
@@ -133,11 +133,50 @@ pub fn record<R: Rows>(
     limit: usize,
     limit_bytes: usize,
 ) -> Result<Vec<RecordEntry>, R::Error> {
-    let limit = limit.clamp(1, MAX_PAGE);
+    load(rows, shard, locations(rows, from, limit.clamp(1, MAX_PAGE))?, limit_bytes)
+}
+
+/// How many locations one page of [`record_of_rooms`] searches. That takes a few milliseconds.
+const MAX_SEARCHED: usize = 16 * MAX_PAGE;
+
+/// Like [`record`], but does not read the entries that are stored in other rooms than `rooms`. The page always ends
+/// with the last entry that was searched, whatever its room, so that the next page can start after it.
+pub fn record_of_rooms<R: Rows>(
+    rows: &R,
+    shard: ShardId,
+    rooms: &BTreeSet<RoomId>,
+    from: u64,
+    limit_bytes: usize,
+) -> Result<Vec<RecordEntry>, R::Error> {
+    let (mut wanted, mut last) = (Vec::new(), None);
+    for start in (from..from + MAX_SEARCHED as u64).step_by(MAX_PAGE) {
+        let found = locations(rows, start, MAX_PAGE)?;
+        // Entries can be added between two scans, so only a full one can be continued.
+        let is_end = found.len() < MAX_PAGE;
+        for recorded in found {
+            last = None;
+            match recorded {
+                Recorded::InRoom { room, .. } if !rooms.contains(&room) => last = Some(recorded),
+                _ => wanted.push(recorded),
+            }
+        }
+        if is_end || wanted.len() >= MAX_PAGE {
+            break;
+        }
+    }
+    load(rows, shard, wanted.into_iter().chain(last).take(MAX_PAGE).collect(), limit_bytes)
+}
+
+fn load<R: Rows>(
+    rows: &R,
+    shard: ShardId,
+    locations: Vec<Recorded>,
+    limit_bytes: usize,
+) -> Result<Vec<RecordEntry>, R::Error> {
     let mut bytes_left = limit_bytes.clamp(1, MAX_PAGE_BYTES) as i64;
     let mut blocks = Blocks { rows, rooms: HashMap::new() };
     let mut entries = Vec::new();
-    for recorded in locations(rows, from, limit)? {
+    for recorded in locations {
         let entry = match recorded {
             Recorded::Inline { header, body } => {
                 RecordEntry { header, state: ContentState::Shown, changed_by: 0, body }

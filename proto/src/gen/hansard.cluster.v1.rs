@@ -9559,6 +9559,9 @@ pub struct FollowRecordRequest {
     /// instead of refusing.
     #[prost(bool, tag = "30")]
     pub without_content: bool,
+    /// The ids of the only rooms that the caller needs. The node may omit the entries of other rooms.
+    #[prost(bytes = "bytes", repeated, tag = "31")]
+    pub rooms: ::prost::alloc::vec::Vec<::prost::bytes::Bytes>,
 }
 impl ::prost::Name for FollowRecordRequest {
     const NAME: &'static str = "FollowRecordRequest";

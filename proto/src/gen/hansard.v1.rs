@@ -29990,6 +29990,10 @@ pub enum OffboardingKind {
     OwnedRoom = 12,
     /// Room memberships. They stay, as do the user's messages, but give no access.
     Memberships = 13,
+    /// The role of operator or records officer. It must be removed before the user can be deactivated.
+    Role = 14,
+    /// An active guest whom the user has invited. They keep their access.
+    InvitedGuest = 15,
 }
 impl OffboardingKind {
     /// String value of the enum field names used in the ProtoBuf definition.
@@ -30012,6 +30016,8 @@ impl OffboardingKind {
             Self::OutgoingWebhook => "OFFBOARDING_KIND_OUTGOING_WEBHOOK",
             Self::OwnedRoom => "OFFBOARDING_KIND_OWNED_ROOM",
             Self::Memberships => "OFFBOARDING_KIND_MEMBERSHIPS",
+            Self::Role => "OFFBOARDING_KIND_ROLE",
+            Self::InvitedGuest => "OFFBOARDING_KIND_INVITED_GUEST",
         }
     }
     /// Creates an enum from field names used in the ProtoBuf definition.
@@ -30031,6 +30037,8 @@ impl OffboardingKind {
             "OFFBOARDING_KIND_OUTGOING_WEBHOOK" => Some(Self::OutgoingWebhook),
             "OFFBOARDING_KIND_OWNED_ROOM" => Some(Self::OwnedRoom),
             "OFFBOARDING_KIND_MEMBERSHIPS" => Some(Self::Memberships),
+            "OFFBOARDING_KIND_ROLE" => Some(Self::Role),
+            "OFFBOARDING_KIND_INVITED_GUEST" => Some(Self::InvitedGuest),
             _ => None,
         }
     }

@@ -46,7 +46,7 @@ impl Serve for v1::OffboardPersonRequest {
             missing -= usize::from(!part.incomplete);
             items.extend(part.items);
         }
-        let mut items = merge(items);
+        let items = merge(items);
         let record = if self.dry_run { String::new() } else { summary(person, &items, missing) };
         if !self.dry_run {
             let recorded = cx
@@ -56,8 +56,7 @@ impl Serve for v1::OffboardPersonRequest {
             recorded.map_err(|_| Fault::Node(status::unknown_outcome(text)))?;
         }
         let incomplete = missing > 0 || items.len() > MAX_ITEMS;
-        items.truncate(MAX_ITEMS);
-        Ok(v1::OffboardPersonResponse { items, incomplete, record })
+        Ok(v1::OffboardPersonResponse { items: shorten(items), incomplete, record })
     }
 }
 
@@ -78,6 +77,25 @@ fn merge(items: Vec<Item>) -> Vec<Item> {
     items
 }
 
+/// Shortens the longest kinds until the list fits, and counts their remaining items instead. A user's many rooms must
+/// not hide a token.
+fn shorten(items: Vec<Item>) -> Vec<Item> {
+    if items.len() <= MAX_ITEMS {
+        return items;
+    }
+    let kinds: Vec<&[Item]> = items.chunk_by(|one, other| one.kind == other.kind).collect();
+    let fits = |named: &usize| kinds.iter().map(|same| same.len().min(named + 1)).sum::<usize>() <= MAX_ITEMS;
+    let named = (0..MAX_ITEMS).rfind(fits).unwrap_or(0);
+    let mut short = Vec::new();
+    for same in kinds {
+        let (kept, rest) = same.split_at(named.min(same.len()));
+        short.extend_from_slice(kept);
+        let count = rest.iter().map(|item| item.count).sum();
+        short.extend(rest.first().map(|item| Item { kind: item.kind, count, ..Item::default() }));
+    }
+    short
+}
+
 /// Describes the items by their ids. Names and labels are left out, because an audit event cannot be erased.
 fn summary(person: PersonId, items: &[Item], missing_shards: usize) -> String {
     let mut text = format!("offboarding of {person}");
@@ -94,4 +112,18 @@ fn summary(person: PersonId, items: &[Item], missing_shards: usize) -> String {
         let _ = write!(text, "; shards not fully listed: {missing_shards}");
     }
     text
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn long_list_still_accounts_for_every_item() {
+        let item = |kind: Kind, id: u32| Item { kind: kind.into(), id: id.to_string(), count: 1, ..Item::default() };
+        let guest = item(Kind::InvitedGuest, 0);
+        let short = shorten((1..=3_000).map(|id| item(Kind::OwnedRoom, id)).chain([guest.clone()]).collect());
+        assert_eq!((short.len(), short.last()), (MAX_ITEMS, Some(&guest)));
+        assert_eq!(short.iter().map(|item| item.count).sum::<u32>(), 3_001);
+    }
 }

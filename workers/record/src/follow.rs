@@ -3,6 +3,7 @@
 use std::ops::Range;
 use std::time::Duration;
 
+use hansard_domain::ids::RoomId;
 use hansard_domain::read::{OpaqueEntry, RecordEntry};
 use hansard_domain::{CodecError, ShardId};
 use hansard_proto::cluster::v1 as wire;
@@ -19,6 +20,8 @@ pub struct Follow {
     record: Record,
     shard: ShardId,
     next: u64,
+    /// The only rooms whose entries are needed, or none for all.
+    rooms: Vec<RoomId>,
     feed: Option<(String, Streaming<wire::FollowRecordResponse>)>,
     /// The number of consecutive failures. Each failure selects the next replica.
     failures: usize,
@@ -45,6 +48,7 @@ impl Record {
             record: self.clone(),
             shard,
             next: from,
+            rooms: Vec::new(),
             feed: None,
             failures: 0,
             failover_term: self.shared.failover_term(shard),
@@ -73,6 +77,15 @@ impl Entries {
 }
 
 impl Follow {
+    /// Lets the nodes omit the entries of other rooms than these, so the indexes can have holes. Some of those entries
+    /// still arrive. Without rooms, all entries are needed.
+    #[must_use]
+    pub fn of_rooms(self, rooms: Vec<RoomId>) -> Self {
+        /// Keeps the request small.
+        const MAX_ROOMS: usize = 10_000;
+        if rooms.len() > MAX_ROOMS { self } else { Self { rooms, ..self } }
+    }
+
     /// Waits for the next entries, and returns them in order and without holes. Cancel safe.
     ///
     /// # Errors
@@ -121,14 +134,19 @@ impl Follow {
             self.failures = 0;
             let broken = |index, why: String| RecordError::Broken { shard: self.shard, index, why };
             let mut entries = Vec::with_capacity(response.entries.len());
-            for (bytes, index) in response.entries.iter().zip(self.next..) {
+            let mut index = self.next;
+            for bytes in &response.entries {
                 let entry = OpaqueEntry::decode(bytes).map_err(|error| broken(index, error.to_string()))?;
+                if !self.rooms.is_empty() {
+                    index = index.max(entry.index);
+                }
                 if (entry.shard, entry.index) != (self.shard, index) {
                     return Err(broken(index, format!("received entry {} instead", entry.index)));
                 }
                 entries.push(convert(entry).map_err(|error| broken(index, error.to_string()))?);
+                index += 1;
             }
-            self.next += entries.len() as u64;
+            self.next = index;
             return Ok(entries);
         }
     }
@@ -159,6 +177,7 @@ impl Follow {
             shard: hansard_proto::convert::bytes(self.shard),
             from: self.next,
             without_content: self.record.without_content,
+            rooms: self.rooms.iter().map(|room| hansard_proto::convert::bytes(*room)).collect(),
         };
         let mut client = shared.connect(&address)?;
         match tokio::time::timeout(IDLE_TIMEOUT, client.follow_record(request)).await {

@@ -5,6 +5,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use hansard_domain::ShardId;
+use hansard_domain::ids::RoomId;
 use hansard_domain::read::RecordEntry;
 use tokio::sync::watch;
 use tokio::task::JoinSet;
@@ -25,6 +26,11 @@ pub trait Worker: Send + Sync + 'static {
     /// Whether [`run`] gives the worker the entries of this room shard. It always gives it those of `meta`.
     fn follows(&self, _shard: &ShardInfo) -> bool {
         true
+    }
+
+    /// The only rooms whose entries the worker needs, or none for all. See [`crate::Follow::of_rooms`].
+    fn rooms(&self) -> Vec<RoomId> {
+        Vec::new()
     }
 
     /// Returns the index of the first unprocessed entry according to the worker's own state, or `None` to resume from
@@ -131,19 +137,17 @@ async fn run_shard(
     }
     let done = watch::Sender::new(from);
     let work = async {
-        let mut follow = record.follow(shard, from);
+        let mut follow = record.follow(shard, from).of_rooms(worker.rooms());
         while end.is_none_or(|end| *done.borrow() < end) {
             let mut entries = follow.next_or_heartbeat().await?;
-            if entries.is_empty() {
+            let Some(last) = entries.last() else {
                 worker.on_caught_up(shard);
                 continue;
-            }
-            if let Some(end) = end {
-                entries.truncate(usize::try_from(end - *done.borrow()).unwrap_or(usize::MAX));
-            }
-            let count = entries.len() as u64;
+            };
+            let next = end.unwrap_or(u64::MAX).min(last.header.index + 1);
+            entries.retain(|entry| entry.header.index < next);
             worker.process(shard, entries).await?;
-            done.send_modify(|done| *done += count);
+            done.send_replace(next);
         }
         Ok::<(), RecordError>(())
     };

@@ -29,6 +29,8 @@ class OffboardingKind(int, metaclass=_enum_type_wrapper.EnumTypeWrapper):
     OFFBOARDING_KIND_OUTGOING_WEBHOOK: _ClassVar[OffboardingKind]
     OFFBOARDING_KIND_OWNED_ROOM: _ClassVar[OffboardingKind]
     OFFBOARDING_KIND_MEMBERSHIPS: _ClassVar[OffboardingKind]
+    OFFBOARDING_KIND_ROLE: _ClassVar[OffboardingKind]
+    OFFBOARDING_KIND_INVITED_GUEST: _ClassVar[OffboardingKind]
 OFFBOARDING_KIND_UNSPECIFIED: OffboardingKind
 OFFBOARDING_KIND_SESSION: OffboardingKind
 OFFBOARDING_KIND_TOKEN: OffboardingKind
@@ -43,6 +45,8 @@ OFFBOARDING_KIND_INCOMING_WEBHOOK: OffboardingKind
 OFFBOARDING_KIND_OUTGOING_WEBHOOK: OffboardingKind
 OFFBOARDING_KIND_OWNED_ROOM: OffboardingKind
 OFFBOARDING_KIND_MEMBERSHIPS: OffboardingKind
+OFFBOARDING_KIND_ROLE: OffboardingKind
+OFFBOARDING_KIND_INVITED_GUEST: OffboardingKind
 
 class CutPersonRequest(_message.Message):
     __slots__ = ("request_id", "person", "reason")

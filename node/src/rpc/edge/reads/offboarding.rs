@@ -1,5 +1,6 @@
 //! Lists what a user leaves behind in `meta` or in one room shard.
 
+use hansard_domain::ids::RoomId;
 use hansard_domain::limits::MAX_PAGE;
 use hansard_domain::meta::identity::{self, Attribute, CredentialKind, delegation};
 use hansard_domain::{PersonId, Refusal, Role, ShardId, Visibility, meta, read};
@@ -40,7 +41,16 @@ fn in_meta(rows: &ShardRows, person: PersonId, now_s: i64) -> Result<Option<Vec<
             _ => counted(Kind::SignInMethods, 1),
         });
     }
-    let kind = if delegation::is_guest(&user.account.attributes) { Kind::GuestBot } else { Kind::Bot };
+    let own = &user.account.attributes;
+    let roles = usize::from(identity::is_operator(own, now_s * 1_000_000)) + usize::from(own.has(Attribute::Officer));
+    items.extend((!own.has(Attribute::Inactive)).then(|| counted(Kind::Role, roles)));
+    for invited in identity::invited_by(rows, person)? {
+        let Some(account) = meta::person(rows, invited)?.map(|guest| guest.account.attributes) else { continue };
+        if delegation::is_guest(&account) && !account.has(Attribute::Inactive) {
+            items.push(named(Kind::InvitedGuest, invited, account.text(Attribute::UserName)));
+        }
+    }
+    let kind = if delegation::is_guest(own) { Kind::GuestBot } else { Kind::Bot };
     for bot in identity::owned_bots(rows, person)? {
         let Some(account) = meta::person(rows, bot)?.map(|bot| bot.account.attributes) else { continue };
         if account.has(Attribute::Inactive) && kind == Kind::Bot {
@@ -57,11 +67,11 @@ fn in_meta(rows: &ShardRows, person: PersonId, now_s: i64) -> Result<Option<Vec<
 }
 
 fn in_shard(rows: &ShardRows, meta: &ShardRows, person: PersonId) -> Result<v1::OffboardPersonResponse, StoreError> {
-    let rooms = read::room_ids(rows, Some(person), None, MAX_PAGE)?;
+    let rooms = rooms_of(rows, person)?;
     let scheduled = read::scheduled::scheduled(rows, person, None, MAX_PAGE)?;
     let mut items =
-        vec![counted(Kind::Memberships, rooms.items.len()), counted(Kind::ScheduledMessages, scheduled.items.len())];
-    for id in rooms.items {
+        vec![counted(Kind::Memberships, rooms.len()), counted(Kind::ScheduledMessages, scheduled.items.len())];
+    for id in rooms {
         let is_shared = |room: &hansard_domain::Room| {
             matches!(room.visibility, Visibility::Public | Visibility::Private) && room.members > 1 && !room.closed
         };
@@ -72,14 +82,25 @@ fn in_shard(rows: &ShardRows, meta: &ShardRows, person: PersonId) -> Result<v1::
         }
     }
     for bot in identity::owned_bots(meta, person)? {
-        for room in read::room_ids(rows, Some(bot), None, MAX_PAGE)?.items {
+        for room in rooms_of(rows, bot)? {
             if let Some(hook) = read::hooks::hook(rows, room, bot)? {
                 let kind = if hook.kind.is_outbound() { Kind::OutgoingWebhook } else { Kind::IncomingWebhook };
                 items.push(Item { room: room.to_string(), ..named(kind, bot, "") });
             }
         }
     }
-    Ok(v1::OffboardPersonResponse { items, incomplete: rooms.more || scheduled.more, ..Default::default() })
+    Ok(v1::OffboardPersonResponse { items, incomplete: scheduled.more, ..Default::default() })
+}
+
+fn rooms_of(rows: &ShardRows, person: PersonId) -> Result<Vec<RoomId>, StoreError> {
+    let mut rooms = Vec::new();
+    loop {
+        let page = read::room_ids(rows, Some(person), rooms.last().copied(), MAX_PAGE)?;
+        rooms.extend(page.items);
+        if !page.more {
+            return Ok(rooms);
+        }
+    }
 }
 
 fn named(kind: Kind, id: impl ToString, name: &str) -> Item {

@@ -36,6 +36,8 @@ offboard-item = { $kind ->
         [INCOMING_WEBHOOK] Eingehender Webhook
         [OUTGOING_WEBHOOK] Ausgehender Webhook
         [OWNED_ROOM] Raum ohne weiteren Besitzer
+        [ROLE] Rollen als Operator oder Records Officer
+        [INVITED_GUEST] Eingeladener Gast
        *[MEMBERSHIPS] Raummitgliedschaften
     }
 offboard-effect = { $kind ->
@@ -51,6 +53,8 @@ offboard-effect = { $kind ->
         [INCOMING_WEBHOOK] Postet weiter, bis ein Raumbesitzer ihn übernimmt oder widerruft.
         [OUTGOING_WEBHOOK] Erhält nichts, bis ein Raumbesitzer ihn übernimmt.
         [OWNED_ROOM] Bleibt bestehen. Ein Operator kann einen neuen Besitzer bestimmen.
+        [ROLE] Verhindern die Deaktivierung. Entziehen Sie sie zuerst.
+        [INVITED_GUEST] Behält den Zugriff.
        *[MEMBERSHIPS] Gewähren keinen Zugriff mehr. Die Nachrichten bleiben erhalten.
     }
 lock-out-text = { $name } wird sofort überall abgemeldet und kann sich erst wieder anmelden, wenn ein Operator das Konto reaktiviert.

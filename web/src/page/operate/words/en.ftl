@@ -36,6 +36,8 @@ offboard-item = { $kind ->
         [INCOMING_WEBHOOK] Incoming webhook
         [OUTGOING_WEBHOOK] Outgoing webhook
         [OWNED_ROOM] Room without another owner
+        [ROLE] Operator or records officer roles
+        [INVITED_GUEST] Invited guest
        *[MEMBERSHIPS] Room memberships
     }
 offboard-effect = { $kind ->
@@ -51,6 +53,8 @@ offboard-effect = { $kind ->
         [INCOMING_WEBHOOK] Keeps posting until a room owner adopts or revokes it.
         [OUTGOING_WEBHOOK] Receives nothing until a room owner adopts it.
         [OWNED_ROOM] Stays. An operator can name a new owner.
+        [ROLE] Prevent the offboarding. Remove them first.
+        [INVITED_GUEST] Keeps their access.
        *[MEMBERSHIPS] Give no access. The messages stay.
     }
 lock-out-text = { $name } will be signed out everywhere immediately, and can't sign in until an operator reactivates the account.

@@ -1,0 +1,1 @@
+export{y as save}from"./common-C4De4H_P.js";

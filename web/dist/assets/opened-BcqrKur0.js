@@ -1,1 +1,0 @@
-export{y as save}from"./common-Djd84eX6.js";
