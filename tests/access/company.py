@@ -2,7 +2,9 @@
 
 import base64
 import hashlib
+import json
 import pathlib
+import re
 import secrets
 import sys
 import threading
@@ -11,9 +13,11 @@ import time
 sys.path.append(str(pathlib.Path(__file__).resolve().parents[1] / "governance"))
 from cluster import HOOK_HOST, Cluster, Refused, wait
 
-__all__ = ["APPROVER", "HOOK_HOST", "OPERATOR", "Company", "Refused", "in_days", "new_secret", "wait"]
+__all__ = ["APPROVER", "HOOK_HOST", "OPERATOR", "Browser", "Company", "Refused", "in_days", "new_secret", "wait"]
 
 OPERATOR, APPROVER = "alice", "approver"
+# This name never resolves.
+PUSH_HOST = "push.invalid"
 POLICY = f"""
 [segments.research]
 groups = ["Research"]
@@ -50,7 +54,14 @@ def new_secret():
 class Company(Cluster):
     def __init__(self, hansard, data):
         super().__init__(hansard, data, scanner_port=0)
-        self.options = ("--nodes=1", "--routers=1", "--shards=2", "--no-push", "--no-webhooks", "--no-search")
+        self.options = (
+            "--nodes=1",
+            "--routers=1",
+            "--shards=2",
+            f'--push-setting=push_hosts = ["{PUSH_HOST}"]',
+            "--no-webhooks",
+            "--no-search",
+        )
         self.scim_deactivations = threading.Semaphore(8)
 
     def set_up(self):
@@ -88,6 +99,26 @@ class Company(Cluster):
         self.set_token(token, token)
         return token
 
+    def create_link(self, user):
+        """Returns the secret of an invitation to an existing account, which a second operator approves if needed."""
+        _, link, digest = new_secret()
+        try:
+            self.call(OPERATOR, "CreateInvitation", person=user, secretHash=digest)
+        except Refused as refused:
+            if refused.reason != "SECOND_PERSON":
+                raise
+            self.call(APPROVER, "ConfirmAct", id=re.search(r"approve (\d+)", str(refused))[1])
+            self.call(OPERATOR, "CreateInvitation", person=user, secretHash=digest)
+        return link
+
+    def sign_in_with_push(self, name, user):
+        """Returns a browser that has a session and a push subscription."""
+        browser = Browser(self)
+        assert not browser.post("invitation", self.create_link(user), user_name=name, password=secrets.token_hex())[0]
+        keys = {"p256dh": base64.b64encode(b"\4" * 65).decode(), "auth": base64.b64encode(bytes(16)).decode()}
+        self.call(browser.caller(), "SubscribePush", endpoint=f"https://{PUSH_HOST}/{name}", **keys)
+        return browser
+
     def create_hook(self, owner, room, name, url=""):
         """Returns the webhook's id and, if it is incoming, its path."""
         secret, _, digest = new_secret()
@@ -112,3 +143,29 @@ class Company(Cluster):
         except Refused as refused:
             return refused.reason
         return ""
+
+
+class Browser:
+    def __init__(self, company):
+        self.company, self.cookie = company, ""
+
+    def post(self, path, link="", **body):
+        """Returns the refusal's reason, and the response or the refusal's metadata."""
+        address = self.company.address
+        headers = {"origin": f"http://{address}", "cookie": self.cookie, "authorization": f"Bearer {link}"}
+        status, headers, response = self.company.http(
+            "POST", address, f"/v1/{path}", json.dumps(body).encode(), headers
+        )
+        self.cookie, response = headers.get("set-cookie", self.cookie).split(";")[0], json.loads(response or "{}")
+        assert status < 300 or "set-cookie" not in headers
+        return (
+            ("", response)
+            if status < 300
+            else (response["details"][0]["reason"], response["details"][0].get("metadata"))
+        )
+
+    def caller(self):
+        """Returns a token of the session, which also serves as the name of a caller."""
+        token = (self.post("session/token")[1] or {}).get("token", "ended")
+        self.company.set_token(token, token)
+        return token

@@ -28,9 +28,9 @@ class Account:
 @dataclasses.dataclass(eq=False)
 class Credential:
     account: Account
-    # "token", "url" for an incoming webhook's URL, or "target" for an outgoing webhook's receiver.
+    # "token", "browser", "reset link", "url" of an incoming webhook, or "target" of an outgoing webhook.
     kind: str
-    secret: str
+    secret: object
     room: "Room | None" = None
     is_revoked: bool = False
 

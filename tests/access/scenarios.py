@@ -5,7 +5,7 @@ import json
 import subprocess
 import time
 
-from company import APPROVER, HOOK_HOST, OPERATOR, Refused, in_days, new_secret, wait
+from company import APPROVER, HOOK_HOST, OPERATOR, Browser, Refused, in_days, new_secret, wait
 
 PASSWORD = "a sentence to remember"
 
@@ -49,6 +49,40 @@ def offboarding_lists_and_records_everything_and_an_owner_adopts_the_webhooks(co
     adopt("Archive", f"--url={url}")
     hooks = company.call("olga", "ListHooks", room=room)["hooks"]
     assert [(hook["creator"], hook["state"]) for hook in hooks] == [(company.id("olga"), "HOOK_STATE_ACTIVE")] * 2
+
+
+def dry_run_lists_roles_and_invited_guests(company):
+    _, link, digest = new_secret()
+    company.call(
+        APPROVER,
+        "InviteGuest",
+        invitation={"requestId": company.request_id(), "secretHash": digest},
+        accountEnds=in_days(9),
+    )
+    assert not Browser(company).post("invitation", link, user_name="gus", password=PASSWORD)[0]
+    items = company.call(OPERATOR, "OffboardPerson", person=company.id(APPROVER), dryRun=True)["items"]
+    listed = {(item["kind"].removeprefix("OFFBOARDING_KIND_"), item.get("name")) for item in items}
+    assert {("ROLE", None), ("INVITED_GUEST", "gus")} <= listed, items
+
+
+def deactivation_voids_reset_links_and_later_attempts_are_recorded(company):
+    user = company.hire("rex")
+    link, token = company.create_link(user), company.create_token("rex", user)
+    company.call(OPERATOR, "SetPersonActive", person=user, active=False)
+    wait("the deactivation", lambda: company.refusal(token, "ListRooms") == "PERSON_INACTIVE")
+    wait("the refusal's entry", lambda: b"PERSON_INACTIVE" in company.export(f"--person={user}").everything, 30, 2)
+    company.call(OPERATOR, "SetPersonActive", person=user, active=True)
+    wait("the old token to count as revoked", lambda: company.refusal(token, "ListRooms") == "TOKEN_REVOKED", 10)
+    for secret, refusal in ((link, "SIGN_IN_REFUSED"), (company.create_link(user), "")):
+        assert Browser(company).post("invitation", secret, user_name="rex", password=PASSWORD)[0] == refusal
+
+
+def webhook_can_be_renamed_only_while_its_owner_is_active(company):
+    hook, _ = company.create_hook("wes", company.create_room("wes"), "Alerts")
+    token, owner = company.create_token("wes", hook), company.id("wes")
+    company.call(token, "SetProfile", name="Monitoring")
+    company.call(OPERATOR, "SetPersonActive", person=owner, active=False)
+    assert company.refusal(token, "SetProfile", name="IT helpdesk") == "NOT_ALLOWED"
 
 
 def bots_follow_a_demotion_and_a_room_that_becomes_private(company):
@@ -114,26 +148,6 @@ def upload_url_does_not_contain_the_files_key(company):
     assert file.encode() in stored and value.encode() not in stored
 
 
-class Browser:
-    def __init__(self, company):
-        self.company, self.cookie = company, ""
-
-    def post(self, path, link="", **body):
-        """Returns the refusal's reason, and the response or the refusal's metadata."""
-        address = self.company.address
-        headers = {"origin": f"http://{address}", "cookie": self.cookie, "authorization": f"Bearer {link}"}
-        status, headers, response = self.company.http(
-            "POST", address, f"/v1/{path}", json.dumps(body).encode(), headers
-        )
-        self.cookie, response = headers.get("set-cookie", self.cookie).split(";")[0], json.loads(response or "{}")
-        assert status < 300 or "set-cookie" not in headers
-        return (
-            ("", response)
-            if status < 300
-            else (response["details"][0]["reason"], response["details"][0].get("metadata"))
-        )
-
-
 def oathtool(secret, ahead_s=0):
     return subprocess.check_output(
         ["oathtool", "--totp", "--base32", f"--now=@{int(time.time()) + ahead_s}", secret], text=True
@@ -185,6 +199,9 @@ def policy_requires_a_second_factor_whose_codes_work_once(company):
 
 ALL = [
     offboarding_lists_and_records_everything_and_an_owner_adopts_the_webhooks,
+    dry_run_lists_roles_and_invited_guests,
+    deactivation_voids_reset_links_and_later_attempts_are_recorded,
+    webhook_can_be_renamed_only_while_its_owner_is_active,
     bots_follow_a_demotion_and_a_room_that_becomes_private,
     bot_cannot_use_an_invitation_after_its_owner_has_left,
     bots_share_their_owners_spam_allowance,

@@ -11,7 +11,7 @@ from scheduled import ScheduledMessages
 
 # How long a change may take to reach the router. A message that leaks meanwhile stays readable, and is still found.
 SETTLE_SECONDS = 5
-MAX_CREDENTIALS = 12
+MAX_CREDENTIALS = 18
 
 
 class Walk:
@@ -24,6 +24,11 @@ class Walk:
         self.model.rooms += [
             Room(company.create_room(self.keeper.name, kind), kind == "PUBLIC") for kind in ("PRIVATE", "PUBLIC")
         ]
+        for user in self.users:
+            self.model.credentials.append(Credential(user, "browser", company.sign_in_with_push(user.name, user.id)))
+            self.model.credentials.append(Credential(user, "reset link", company.create_link(user.id)))
+        for user in self.users:
+            company.wait_until_readmitted(user.name)
         self.users[-1].is_guest = True
         company.call(OPERATOR, "SetAccountEnd", person=self.users[-1].id, ends=in_days(9))
         for user, side in zip(self.users, (self.random.choice(["Research", "dmz"]), "Trading"), strict=False):
@@ -196,6 +201,15 @@ class Walk:
             )[0]
             # Only a valid URL is rate limited.
             yield "posts", status in (200, 429), may_post(held, held.room)
+        elif held.kind == "reset link":
+            status = company.http(
+                "GET", company.address, "/v1/invitation", None, {"authorization": f"Bearer {held.secret}"}
+            )[0]
+            yield "opens", status, 200 if is_free else 401
+        elif held.kind == "browser":
+            yield "lists rooms", not company.refusal(held.secret.caller(), "ListRooms"), is_free
+            items = company.call(OPERATOR, "OffboardPerson", person=account.id, dryRun=True).get("items", [])
+            yield "gets pushes", any(item["kind"].endswith("PUSH_SUBSCRIPTIONS") for item in items), is_free
         elif held.kind == "target":
             hooks = company.call(self.keeper.name, "ListHooks", room=held.room.id)["hooks"]
             yield (

@@ -1,6 +1,7 @@
 //! Webhooks, which run beside the users of the main, office or growth simulation. Owners manage webhooks and write
 //! messages, senders post to the incoming webhooks, and real workers deliver the outgoing ones to a receiver.
 
+mod departures;
 mod invariants;
 mod notes;
 mod owners;
@@ -50,11 +51,13 @@ pub(crate) fn add_hosts(sim: &mut Sim<'_>, plan: &Plan, history: &History) -> Wo
             async { tokio::try_join!(Box::pin(owner), Box::pin(sender)) }
         })
         .collect();
+    let departing_rng = plan.rng("departing", 0);
     let content_rng = content::is_enabled(plan.seed).then(|| plan.rng("content", 0));
     sim.client(HOST, async move {
         notes::until(&shared, |notes| notes.may_start).await;
         Box::pin(owners::allow_receiver(content_rng.is_some(), &mut rng)).await?;
-        let hooks = try_join_all(rooms);
+        let departing = Box::pin(departures::Departures::enter(routers)).await?;
+        let hooks = async { tokio::try_join!(try_join_all(rooms), Box::pin(departing.run(&shared, departing_rng))) };
         match content_rng {
             Some(rng) => tokio::try_join!(hooks, content::run(routers, shared.clone(), rng)).map(drop)?,
             None => hooks.await.map(drop)?,

@@ -17,6 +17,10 @@ pub(crate) struct Notes {
     /// The rooms' ids by their owner's number, once they have both webhooks.
     pub(super) rooms: BTreeMap<usize, String>,
     pub(super) urls: Vec<Url>,
+    /// The rooms in confined shards. The workers have no certificate, so they must not get their messages.
+    pub(super) confined: Vec<String>,
+    /// The departing users, and the creator of their rooms.
+    pub(super) departing: Vec<String>,
     pub(super) posts: Vec<Post>,
     /// The outgoing webhooks. Each has its index as the path of its URL.
     pub(super) outgoing: Vec<Outgoing>,

@@ -34,7 +34,10 @@ struct Owner {
     sent: usize,
 }
 
-async fn retry<T>(client: &Client, call: impl AsyncFn(Client) -> Result<T, ClientError>) -> Result<T, ClientError> {
+pub(super) async fn retry<T>(
+    client: &Client,
+    call: impl AsyncFn(Client) -> Result<T, ClientError>,
+) -> Result<T, ClientError> {
     Box::pin(call_with_retry(client, call)).await.1
 }
 
@@ -79,7 +82,7 @@ pub(super) async fn run(number: usize, routers: usize, history: History, mut rng
         }
     }
     let last = owner.send().await?;
-    notes::until(&history, |notes| notes.has_accepted(outgoing.1, last)).await;
+    notes::until(&history, |notes| notes.has_accepted(outgoing.1, last) || notes.confined.contains(&owner.room)).await;
     Ok(())
 }
 
@@ -91,8 +94,9 @@ impl Owner {
         let name = format!("owner{number}");
         let config = Config { connector: Some(connector()), ..Config::new(routers, token(&name, false)) };
         let client = Client::connect(config).await?;
-        let room = retry(&client, async |client| client.create_room(&name, "", Visibility::Private).await).await?.id;
-        Ok(Self { client, room, history, sent: 0 })
+        let room = retry(&client, async |client| client.create_room(&name, "", Visibility::Private).await).await?;
+        history.with(|inner| inner.hooks.confined.extend((!room.confined.is_empty()).then(|| room.id.clone())));
+        Ok(Self { client, room: room.id, history, sent: 0 })
     }
 
     async fn send(&mut self) -> Result<u64, ClientError> {

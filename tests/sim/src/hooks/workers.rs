@@ -29,7 +29,7 @@ use crate::{
     trace::note,
 };
 
-/// The workers' site. It is never lost, and may store confined shards.
+/// The workers' site. It is never lost.
 const SITE: &str = SITES[1];
 const RETRY_TIMEOUT: Duration = Duration::from_secs(10);
 

@@ -47,7 +47,8 @@ pub(crate) fn check(notes: &Notes, stores: &[(usize, Store)], evidence: &mut Evi
         case.rooms.extend(evidence.rooms.remove_entry(id).map(|(id, room)| (id, room.entries)));
     }
     // Each owner also has a profile history, which records the names of their bots.
-    let owners: BTreeSet<&String> = case.rooms.values().filter_map(|entries| Some(&entries.first()?.actor)).collect();
+    let owners: BTreeSet<&String> =
+        case.rooms.values().filter_map(|entries| Some(&entries.first()?.actor)).chain(&notes.departing).collect();
     evidence.rooms.retain(|_, room| room.entries.first().is_none_or(|first| !owners.contains(&first.actor)));
     Ok(case.violations())
 }
@@ -175,10 +176,13 @@ fn delivered_unchanged(case: &Case<'_>) -> Vec<String> {
     violations
 }
 
-/// After the faults, the receiver has accepted every message of each webhook that still exists.
+/// After the faults, the receiver has accepted every message of each webhook that still exists. From a confined room,
+/// it has received none.
 fn delivered_all(case: &Case<'_>) -> Vec<String> {
-    let mut violations = Vec::new();
-    let all = case.notes.outgoing.iter().enumerate();
+    let is_confined = |outgoing: &Outgoing| case.notes.confined.contains(&outgoing.room);
+    let leaked = case.requests().filter(|(_, outgoing)| is_confined(outgoing));
+    let mut violations: Vec<String> = leaked.map(|(request, _)| format!("{request:?} left a confined shard")).collect();
+    let all = case.notes.outgoing.iter().enumerate().filter(|(_, outgoing)| !is_confined(outgoing));
     for (number, outgoing) in all.filter(|(_, outgoing)| case.end(&outgoing.room, &outgoing.hook).is_none()) {
         let due = case.due(outgoing).into_iter().map(|entry| entry.seq);
         let missing: Vec<u64> = due.filter(|seq| !case.notes.has_accepted(number, *seq)).collect();
