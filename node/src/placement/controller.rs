@@ -1,6 +1,7 @@
 //! The placement controller, which runs on the leader of `meta` and moves replicas in idempotent steps. Each step
 //! follows only from the state of `meta`, so a new leader resumes where the previous leader stopped.
 
+use std::pin::pin;
 use std::time::Duration;
 
 use hansard_domain::{
@@ -36,6 +37,9 @@ pub(crate) const PERIOD: Duration = Duration::from_millis(500);
 
 /// The pause between two steps. It is short because filling or emptying a node takes one step per shard.
 const STEP_PAUSE: Duration = Duration::from_millis(20);
+
+/// How often a move repeats its request for the new replicas.
+const REQUEST_INTERVAL: Duration = Duration::from_secs(15);
 
 const ROUNDS_PER_HOUR: usize = 7_200;
 
@@ -239,13 +243,9 @@ async fn move_shard(
 ) -> Result<(), String> {
     let (shard, voters) = (wanted.shard, &wanted.voters);
     let place = view.place(shard).ok_or("the shard has no placement")?;
-    let cluster = node.binding.to_wire();
     let fresh: Vec<NodeId> = wanted.replicas().filter(|id| !place.has_replica(*id)).collect();
-    for fresh in infos(view, &fresh)? {
-        let request = wire::HostShardRequest { shard: bytes(shard), cluster: cluster.clone() };
-        tracing::info!(%shard, to = fresh.id, "moving a replica");
-        node.peer_clients.host_shard(&NodeInfo::from(fresh), request).await?;
-    }
+    fresh.iter().for_each(|to| tracing::info!(%shard, to, "moving a replica"));
+    request_replicas(node, view, shard, &fresh).await?;
     let leader = directory.leader(shard).map(|(_, leader)| leader);
     if let Some(leader) = leader.filter(|leader| !voters.contains(leader)) {
         let successors = place.voters.iter().filter(|id| **id != leader && voters.contains(id) && node.reachable(**id));
@@ -259,8 +259,31 @@ async fn move_shard(
         }
         transferred?;
     }
-    align_members(node, directory, view, &wanted, LEADER_SEARCH_TIMEOUT).await?;
-    let ShardPlace { voters, observers, epoch, .. } = wanted;
+    let mut aligned = pin!(align_members(node, directory, view, &wanted, LEADER_SEARCH_TIMEOUT));
+    // A node removes a requested replica that has not become a member in time, as during a partition. The leader
+    // would then wait for a replica that no longer exists.
+    loop {
+        if let Ok(aligned) = tokio::time::timeout(REQUEST_INTERVAL, &mut aligned).await {
+            break aligned?;
+        }
+        if let Err(why) = request_replicas(node, view, shard, &fresh).await {
+            tracing::debug!(%shard, why, "failed to renew the request for a replica");
+        }
+    }
+
+    async fn request_replicas(
+        node: &ClusterMember,
+        view: &MetaView,
+        shard: ShardId,
+        hosts: &[NodeId],
+    ) -> Result<(), String> {
+        for host in infos(view, hosts)? {
+            let request = wire::HostShardRequest { shard: bytes(shard), cluster: node.binding.to_wire() };
+            node.peer_clients.host_shard(&NodeInfo::from(host), request).await?;
+        }
+        Ok(())
+    }
+    let ShardPlace { voters, observers, epoch, .. } = wanted.clone();
     match observers.is_empty() && place.observers.is_empty() {
         true => propose_action(node, MetaAction::SetPlacement { shard, voters, epoch }).await,
         false => propose_action(node, MetaAction::SetReplicas { shard, voters, observers, epoch }).await,

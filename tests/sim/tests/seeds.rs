@@ -9,7 +9,7 @@ fn pass(first: u64, seeds: u64) {
         .output()
         .unwrap();
     let stdout = String::from_utf8_lossy(&run.stdout);
-    let verdict = format!("sim seeds={seeds} passed={seeds} rerun_equal=3 violations=0");
+    let verdict = format!("sim seeds={seeds} passed={seeds} rerun_equal={} violations=0", seeds.min(3));
     assert_eq!(stdout.lines().last(), Some(&*verdict), "{stdout}");
     assert!(run.status.success());
 }
@@ -96,6 +96,12 @@ fn more_content_seeds_pass_and_replay_to_the_same_trace() {
 #[test]
 fn more_world_seeds_pass_and_three_replay_to_the_same_trace() {
     pass(6_000_000_000, 6);
+}
+
+/// In this seed, the target of a move removes its new replica during a partition.
+#[test]
+fn more_world_seeds_finish_a_move_that_a_partition_interrupts() {
+    pass(6_000_780_370, 1);
 }
 
 #[test]
