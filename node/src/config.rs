@@ -8,7 +8,7 @@ use hansard_runtime::{
     net::{TlsPaths, Transport},
 };
 
-use hansard_storage::{FreshIdentity, Keyring, OpenError, Options, Store};
+use hansard_storage::{FreshIdentity, Keyring, OpenError, Options, RocksOptions, Store};
 
 use crate::{error::RunError, raft::Tuning};
 
@@ -73,9 +73,8 @@ pub struct NodeConfig {
     /// For this long after its start, the node asks not to be given leaderships. Routers may still resolve its name to
     /// an earlier address.
     pub leadership_delay: Duration,
-    /// The number of entries between snapshots. A snapshot makes a shard's state durable, so that the log before it can
-    /// be purged. A follower that is further behind receives a snapshot.
-    pub snapshot_entries: u64,
+    /// For tests: takes a snapshot after this many entries, and purges most of the log before it.
+    pub snapshot_entries: Option<u64>,
     /// The size of the Raft log to retain for all shards together, in bytes. Older entries are purged, and a follower
     /// that needs them receives a snapshot.
     pub log_bytes: u64,
@@ -88,6 +87,10 @@ pub struct NodeConfig {
     pub keys: Option<Arc<Keyring>>,
     /// How long erased data may stay on disk.
     pub forget_within: Duration,
+    /// The rate at which stored rows are verified. 0 disables the verification.
+    pub verify_bytes_per_second: u64,
+    /// Whether large values are stored in blob files. By default, they are only if they are encrypted (ADR 56).
+    pub blob_files: Option<bool>,
     /// How long the node keeps a replica that it was asked to host, but that the placement does not list. The replica's
     /// move may still be in progress.
     pub keep_moved: Duration,
@@ -112,9 +115,18 @@ pub struct Memory {
     pub shard_cache: usize,
 }
 
+impl Memory {
+    /// Gives the caches about a third of a memory budget. The rest is for queues, workers and the kernel's page cache.
+    pub fn from_budget(bytes: usize) -> Self {
+        // Only the block cache gains from a budget above 2 GiB.
+        let part = bytes.min(2 << 30) / 32;
+        Self { block_cache: bytes / 8, write_buffers: 3 * part, log_cache: part, shard_cache: part / 4 }
+    }
+}
+
 impl Default for Memory {
     fn default() -> Self {
-        Self { block_cache: 256 << 20, write_buffers: 192 << 20, log_cache: 64 << 20, shard_cache: 16 << 20 }
+        Self::from_budget(1 << 30)
     }
 }
 
@@ -151,22 +163,31 @@ impl NodeConfig {
             election: Duration::from_millis(1_000),
             drain_wait: Duration::ZERO,
             leadership_delay: Duration::ZERO,
-            snapshot_entries: 10_000,
+            snapshot_entries: None,
             log_bytes: Tuning::default().log_bytes,
             snapshot_bytes_per_second: Tuning::default().snapshot_bytes_per_second,
             snapshot_chunk_bytes: Tuning::default().snapshot_chunk_bytes,
             keys: None,
             forget_within: FORGET_WITHIN,
+            verify_bytes_per_second: 4 << 20,
+            blob_files: None,
             keep_moved: KEEP_MOVED,
             memory: Memory::default(),
             newest_level: NEWEST,
         }
     }
 
+    pub fn engine_options(&self) -> RocksOptions {
+        let blob_files = self.blob_files.unwrap_or(self.keys.is_some());
+        RocksOptions { blob_files, ..RocksOptions::bounded(self.memory.write_buffers, self.memory.block_cache) }
+    }
+
     /// Returns the timing and limits of the node's Raft groups.
     pub(crate) fn tuning(&self) -> Tuning {
-        let tuning = Tuning::from_millis(self.heartbeat.as_millis() as u64, self.election.as_millis() as u64)
-            .with_snapshot_entries(self.snapshot_entries);
+        let mut tuning = Tuning::from_millis(self.heartbeat.as_millis() as u64, self.election.as_millis() as u64);
+        if let Some(entries) = self.snapshot_entries {
+            tuning = tuning.with_snapshot_entries(entries);
+        }
         Tuning {
             log_bytes: self.log_bytes,
             snapshot_bytes_per_second: self.snapshot_bytes_per_second,
@@ -210,7 +231,7 @@ impl NodeConfig {
                 MAX_DRAIN_WAIT.as_secs()
             ));
         }
-        if self.snapshot_entries < 10 {
+        if self.snapshot_entries.is_some_and(|entries| entries < 10) {
             return refuse(
                 "snapshot-entries must be at least 10, because each snapshot flushes the state to disk".to_owned(),
             );

@@ -18,7 +18,7 @@ use crate::{
     discovery::{bootstrap, cluster_check, peer_probe, readiness},
     incarnations::exchange,
     links::directory,
-    member::{disk_health, leader_contact},
+    member::{disk_health, leader_contact, verification},
     meta::{expiry, lease, levels, profile_expiry, time},
     office,
     placement::{balance, controller, failover, hosting, replica_reports},
@@ -253,6 +253,12 @@ const TABLE: &[Row] = &[
         purpose: "removes bots whose owner has lost access to a room, in each shard that this node begins to lead",
         period: |_| Some(bots::PERIOD),
         start: Start::Spawn(|node| Box::pin(async move { bots::run(&node).await })),
+    },
+    Row {
+        name: "verification",
+        purpose: "verifies the checksums of all stored rows",
+        period: |_| Some(verification::PERIOD),
+        start: Start::Spawn(|node| Box::pin(async move { verification::run(&node.member).await })),
     },
     Row {
         name: "failure-detector",

@@ -21,7 +21,7 @@ use hansard_runtime::{
     net::{Listener, Relayed, Tls},
     serve_health,
 };
-use hansard_storage::{EncryptionStatus, Options, RocksOptions, Store, set_aside};
+use hansard_storage::{EncryptionStatus, Options, Store, set_aside};
 use tokio::{task::JoinHandle, time::Instant};
 
 use crate::{
@@ -282,7 +282,7 @@ fn open(config: &NodeConfig, seams: &Seams) -> Result<Store, RunError> {
         flush_after_bytes: memory.write_buffers as u64 / 4,
         ..Options::new(&config.data, fresh)
     };
-    let rocks = RocksOptions::bounded(memory.write_buffers, memory.block_cache);
+    let rocks = config.engine_options();
     let opened = blocking(|| match open {
         Some(open) => open(options),
         None => Store::open_real(options, rocks),

@@ -307,7 +307,7 @@ fn assemble(
         };
         let front = fronts.get(&id).map_or_else(|| log.create(id, former_replicas.get(&id)), Arc::clone);
         shard.has_former.store(former_replicas.contains_key(&id), Ordering::Relaxed);
-        let rows = ShardRows { tables: Arc::clone(tables), shard, front };
+        let rows = ShardRows { tables: Arc::clone(tables), shard, front, is_reader: false };
         let store = ShardStore { log: Arc::clone(log), rows, identity: Arc::clone(identity) };
         if let Some(Repair::Reset(position)) = repairs.get(&id) {
             store.log().purge(*position).wait().map_err(|e| StoreError::Log(e.to_string()))?;

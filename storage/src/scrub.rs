@@ -20,6 +20,7 @@ pub struct Scrub {
     /// Whether those segments have been removed. After that, the log recycles segments again, since none holds data
     /// from before the scrub.
     old_segments_removed: AtomicBool,
+    is_finished: AtomicBool,
 }
 
 impl Store {
@@ -62,17 +63,21 @@ impl Store {
 
     /// Starts removing erased data from the engine's older files, and all current log segments. To release the
     /// segments, the caller must purge the entries that [`entries_blocking_scrub`](Self::entries_blocking_scrub)
-    /// returns. Blocks.
+    /// returns. Blocks. Only the newest scrub may be polled.
     ///
     /// # Errors
     /// Fails if storage fails, after calling the fatal hook.
     pub fn begin_scrub(&self) -> Result<Scrub, StoreError> {
-        let pending = self.inner.tables.pending_erasures().unwrap_or_default();
-        self.inner.tables.begin_scrub(&pending)?;
+        let pending = self.inner.tables.begin_scrub()?;
         let log = &self.inner.log;
         let (done, rotated) = Durable::new(log);
         log.begin_scrub(done).and_then(|()| rotated.wait()).map_err(|e| self.log_failed(&e))?;
-        Ok(Scrub { pending, segment: log.newest_segment(), old_segments_removed: AtomicBool::new(false) })
+        Ok(Scrub {
+            pending,
+            segment: log.newest_segment(),
+            old_segments_removed: AtomicBool::new(false),
+            is_finished: AtomicBool::new(false),
+        })
     }
 
     /// Returns the shards that still have log entries from before the scrub, each with the index of its last such
@@ -86,12 +91,16 @@ impl Store {
     /// # Errors
     /// Fails if storage fails, after calling the fatal hook.
     pub fn poll_scrub(&self, scrub: &Scrub) -> Result<bool, StoreError> {
+        if scrub.is_finished.load(Ordering::Relaxed) {
+            return Ok(true);
+        }
         let state = self.inner.tables.poll_scrub()?;
         let log = scrub.old_segments_removed.load(Ordering::Relaxed)
             || self.inner.log.poll_scrub(scrub.segment).map_err(|e| self.log_failed(&e))?;
         scrub.old_segments_removed.store(log, Ordering::Relaxed);
         if state && log {
             self.inner.tables.finish_scrub(&scrub.pending)?;
+            scrub.is_finished.store(true, Ordering::Relaxed);
         }
         Ok(state && log)
     }

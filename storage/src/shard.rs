@@ -62,7 +62,7 @@ impl ShardStore {
     /// # Errors
     /// Fails if no entry has been applied yet, or if the engine fails.
     pub fn snapshot(&self) -> Result<SnapshotReader, SnapshotError> {
-        Ok(SnapshotSource::new(self.rows.view()?, CHUNK_BYTES)?.reader())
+        Ok(SnapshotSource::new(self.rows().for_reader().view()?, CHUNK_BYTES)?.reader())
     }
 
     /// Like [`snapshot`](Self::snapshot), but with chunks of about `chunk_bytes`. The smaller the chunks, the more of
@@ -71,7 +71,7 @@ impl ShardStore {
     /// # Errors
     /// Fails if no entry has been applied yet, or if the engine fails.
     pub fn snapshot_with_chunk_size(&self, chunk_bytes: usize) -> Result<Arc<SnapshotSource>, SnapshotError> {
-        SnapshotSource::new(self.rows.view()?, chunk_bytes)
+        SnapshotSource::new(self.rows().for_reader().view()?, chunk_bytes)
     }
 
     /// Returns the table-prefixed key up to which this node has rows that may match a snapshot's chunks. Empty if it

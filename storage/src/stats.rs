@@ -54,6 +54,12 @@ stats! {
     flushes,
     /// Free bytes of the disk at the last probe.
     free_bytes,
+    /// How long the oldest erased data has been waiting to leave the disk, in seconds. The node sets it.
+    erasure_age_s,
+    /// Bytes of rows whose checksums were verified in the background.
+    verified_bytes,
+    /// Reads of the state that have failed without ending the process.
+    failed_reads,
 }
 
 impl Stats {

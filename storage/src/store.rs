@@ -12,6 +12,7 @@ use hansard_failpoint::{self as failpoint, Point};
 
 use crate::disk::{Disk, DiskLock};
 use crate::encryption::{Encryptor, Reencryptor};
+use crate::engine::EngineMemory;
 use crate::engine::{RocksOptions, WriteOp};
 use crate::error::{OpenError, SnapshotError, StoreError};
 use crate::identity::{Identity, IdentityFile};
@@ -210,7 +211,7 @@ impl Store {
         shard.has_former.store(former.is_some(), Ordering::Relaxed);
         failpoint::pass(Point::ShardCreated);
         let front = self.inner.log.create(id, former.as_ref());
-        let rows = ShardRows { tables: Arc::clone(&self.inner.tables), shard, front };
+        let rows = ShardRows { tables: Arc::clone(&self.inner.tables), shard, front, is_reader: false };
         let store = ShardStore { log: Arc::clone(&self.inner.log), rows, identity: Arc::clone(&self.inner.identity) };
         shards.insert(id, store.clone());
         Ok(store)
@@ -313,6 +314,16 @@ impl Store {
     /// Returns the state's size on disk in bytes, including unflushed writes but not the log.
     pub fn state_bytes(&self) -> Result<u64, StoreError> {
         Ok(self.inner.tables.engine.bytes()? + self.inner.tables.unflushed())
+    }
+
+    /// Returns the memory that the engine uses.
+    pub fn engine_memory(&self) -> EngineMemory {
+        self.inner.tables.engine.memory()
+    }
+
+    /// Whether a read of the state has failed since the store was opened.
+    pub fn is_damaged(&self) -> bool {
+        self.inner.stats.failed_reads.load(Ordering::Relaxed) > 0
     }
 
     /// Returns the shards whose old entries keep the log larger than `bytes`, counted in whole segments. Purging each

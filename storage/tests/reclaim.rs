@@ -29,7 +29,8 @@ fn interleaved_rows(round: u8) -> Vec<WriteOp> {
 #[test]
 fn blob_files_are_rewritten_only_with_much_garbage() {
     let dir = tempfile::tempdir().unwrap();
-    let options = RocksOptions { write_buffer_bytes: 1 << 20, dead_bytes: 1 << 20, ..RocksOptions::default() };
+    let options =
+        RocksOptions { blob_files: true, write_buffer_bytes: 1 << 20, dead_bytes: 1 << 20, ..RocksOptions::default() };
     let engine = RocksEngine::open(dir.path(), &options).unwrap();
     let flushed = |ops| {
         engine.write(WriteBatch { ops }).unwrap();
@@ -94,7 +95,7 @@ fn rows(view: &dyn View, keyspace: u8) -> usize {
 }
 
 fn small() -> RocksOptions {
-    RocksOptions { write_buffer_bytes: 1 << 20, dead_bytes: 100_000, ..RocksOptions::default() }
+    RocksOptions { blob_files: true, write_buffer_bytes: 1 << 20, dead_bytes: 100_000, ..RocksOptions::default() }
 }
 
 // Promise resources-are-bounded: The space of a removed replica is reclaimed, even without further writes.

@@ -8,6 +8,7 @@ use std::time::{Duration, Instant};
 use common::*;
 use hansard_domain::{Change, Key, Rows, Table};
 use hansard_storage::{LogEntry, ShardStore, Store};
+use hansard_storage::{Options, RocksOptions};
 
 const TIMEOUT: Duration = Duration::from_secs(60);
 
@@ -217,4 +218,52 @@ fn snapshot_install_needs_scrub_only_after_erasure() {
     from.rows().commit(vec![erasures("one")], mark(1, 3)).unwrap();
     copy();
     assert!(behind.needs_scrub());
+}
+
+fn open_without_blob_files(dir: &Path) -> Store {
+    let engine = RocksOptions { write_buffer_bytes: 128 << 10, ..RocksOptions::default() };
+    Store::open_real(Options::small(dir, common::FRESH), engine).unwrap()
+}
+
+fn state_files(dir: &Path, extension: &str) -> Vec<PathBuf> {
+    let all = std::fs::read_dir(dir.join("state")).unwrap().map(|file| file.unwrap().path());
+    all.filter(|path| path.extension().is_some_and(|found| found == extension)).collect()
+}
+
+// Promise erased-is-gone.
+#[test]
+fn first_large_erasure_dissolves_the_blob_files_of_an_earlier_release() {
+    let dir = tempfile::tempdir().unwrap();
+    let store = open_real(dir.path()).unwrap();
+    send(&store.shard(id(1)).unwrap(), 1, &"secret ".repeat(500));
+    send(&store.shard(id(1)).unwrap(), 2, &"kept ".repeat(500));
+    store.close().unwrap();
+    drop(store);
+    assert!(!state_files(dir.path(), "blob").is_empty());
+    let store = open_without_blob_files(dir.path());
+    let shard = store.shard(id(1)).unwrap();
+    erase(&shard, 3, 1);
+    run_scrub(&store);
+    assert!(files_with(dir.path(), "secret").is_empty() && state_files(dir.path(), "blob").is_empty());
+    assert_eq!(shard.rows().get(Table::Event, b"00000002").unwrap().unwrap().len(), 2_500);
+}
+
+// Promise resources-are-bounded: An erasure does not rewrite the rest of the history.
+#[test]
+fn erasing_the_first_and_last_message_keeps_the_files_between() {
+    const MESSAGES: u64 = 8_000;
+    let dir = tempfile::tempdir().unwrap();
+    let store = open_without_blob_files(dir.path());
+    let shard = store.shard(id(1)).unwrap();
+    for index in 1..=MESSAGES {
+        send(&shard, index, &format!("text {index}.").repeat(200));
+    }
+    run_scrub(&store);
+    let before = state_files(dir.path(), "sst");
+    erase(&shard, MESSAGES + 1, 1);
+    erase(&shard, MESSAGES + 2, MESSAGES);
+    run_scrub(&store);
+    assert!(files_with(dir.path(), "text 1.").is_empty() && files_with(dir.path(), "text 8000.").is_empty());
+    let rewritten = before.iter().filter(|file| !file.exists()).count();
+    assert!(rewritten < before.len() / 2, "{rewritten} of {} files", before.len());
 }

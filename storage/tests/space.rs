@@ -188,3 +188,18 @@ fn reading_corrupt_state_or_log_is_fatal() {
     assert!(shard.log().read(1, 2, usize::MAX).is_err());
     assert_eq!(rig.fatals(), 1);
 }
+
+// Promise damage-is-never-served.
+#[test]
+fn verification_and_readers_report_damage_without_ending_the_process() {
+    let rig = Rig::new(WriterMode::Inline);
+    let store = rig.open();
+    let shard = store.shard(id(1)).unwrap();
+    apply_to(&shard, 1, 1);
+    assert_eq!((shard.rows().verify(&[], u64::MAX).unwrap(), store.is_damaged()), (None, false));
+    (0..64).for_each(|seed| assert!(rig.engine.damage(seed)));
+    assert!(shard.rows().verify(&[], u64::MAX).is_err() && store.is_damaged());
+    let rows = shard.rows().for_reader();
+    assert!(rows.scan(hansard_domain::Table::Event, &[], &[0xff; 9], false, &mut |_, _| true).is_err());
+    assert_eq!(rig.fatals(), 0);
+}

@@ -20,12 +20,15 @@ const SHORT_SEGMENT_BYTES: u64 = 8 << 20;
 pub(super) fn prepare(config: NodeConfig, seams: Seams) -> (NodeConfig, Seams) {
     if hansard_failpoint::listen() {
         let open = |options: Options| Store::open_real(small(options), RocksOptions::default());
-        (NodeConfig { snapshot_entries: SNAPSHOT_ENTRIES, ..config }, Seams { open: Some(Arc::new(open)), ..seams })
+        (
+            NodeConfig { snapshot_entries: Some(SNAPSHOT_ENTRIES), ..config },
+            Seams { open: Some(Arc::new(open)), ..seams },
+        )
     } else if std::env::var_os(SHORT_SEGMENTS_VAR).is_some() {
-        let memory = config.memory;
+        let engine = config.engine_options();
         let open = move |options: Options| {
             let options = Options { segment_bytes: SHORT_SEGMENT_BYTES, ballast_bytes: SHORT_SEGMENT_BYTES, ..options };
-            Store::open_real(options, RocksOptions::bounded(memory.write_buffers, memory.block_cache))
+            Store::open_real(options, engine)
         };
         (config, Seams { open: Some(Arc::new(open)), ..seams })
     } else {

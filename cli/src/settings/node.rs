@@ -39,10 +39,13 @@ settings! {
         log_bytes: u64, "BYTES", "536870912", "The amount of Raft log to retain for lagging replicas. Replicas that are further behind need a snapshot";
         snapshot_bytes_per_second: u64, "BYTES", "25165824", "The bandwidth limit for replica catch-up. It applies separately to snapshots sent, snapshots received and old log entries sent";
         forget_within_s: u64, "S", "3600", "The time within which erased content is removed from the disk, including old files and the Raft log";
-        block_cache_bytes: usize, "BYTES", "268435456", "Memory for the state database's read cache";
-        write_buffer_bytes: usize, "BYTES", "201326592", "Memory for the state database's write buffers";
-        log_cache_bytes: usize, "BYTES", "67108864", "Memory for caching the latest Raft log entries";
-        shard_cache_bytes: usize, "BYTES", "16777216", "Memory per shard for caching rooms, members and recent requests";
+        blob_files: Option<bool>, "BOOL", "", "Store large values in separate files, which raises the maximum sustained write rate. Without `cluster_key`, erasing one such value rewrites all stored data. By default, it is on only with `cluster_key`";
+        verify_bytes_per_second: u64, "BYTES", "4194304", "The read rate of the daily verification of all stored data. 0 disables it";
+        memory_bytes: Option<usize>, "BYTES", "", "The memory budget, from which the next four settings are derived. By default, the container's limit up to 4 GiB, or else 1 GiB";
+        block_cache_bytes: Option<usize>, "BYTES", "", "Memory for the state database's read cache";
+        write_buffer_bytes: Option<usize>, "BYTES", "", "Memory for the state database's write buffers";
+        log_cache_bytes: Option<usize>, "BYTES", "", "Memory for caching the latest Raft log entries";
+        shard_cache_bytes: Option<usize>, "BYTES", "", "Memory per shard for caching rooms, members and recent requests";
         export_folder: Option<PathBuf>, "DIR", "", "Continuously export the entire audit log to this directory. One node per cluster is enough";
         digest_config: Option<PathBuf>, "FILE", "", "Run the e-mail digest worker in this node, with the settings in this file. Running it on a second node sends no duplicates";
         push_config: Option<PathBuf>, "FILE", "", "Run the Web Push worker in this node, with the settings in this file";
@@ -104,12 +107,9 @@ pub(crate) fn config(settings: &mut NodeSettings) -> Result<NodeConfig> {
         snapshot_bytes_per_second: settings.snapshot_bytes_per_second,
         keys: settings.cluster_key.clone().map(keyring).transpose()?,
         forget_within: Duration::from_secs(settings.forget_within_s),
-        memory: Memory {
-            block_cache: settings.block_cache_bytes,
-            write_buffers: settings.write_buffer_bytes,
-            log_cache: settings.log_cache_bytes,
-            shard_cache: settings.shard_cache_bytes,
-        },
+        verify_bytes_per_second: settings.verify_bytes_per_second,
+        blob_files: settings.blob_files,
+        memory: memory(settings)?,
         ..NodeConfig::new(name, settings.site.clone(), settings.data.clone())
     })
 }
@@ -135,6 +135,24 @@ fn leadership_delay(address: &str) -> Duration {
     Duration::from_secs(if is_fixed { 0 } else { 35 })
 }
 
+/// Sizes the caches from the budget, unless they have their own settings.
+fn memory(settings: &NodeSettings) -> Result<Memory> {
+    /// A larger container is probably shared with other programs.
+    const MAX_DEFAULT: usize = 4 << 30;
+    const MIN_BUDGET: usize = 256 << 20;
+    if let Some(budget @ ..MIN_BUDGET) = settings.memory_bytes {
+        anyhow::bail!("bad configuration: memory-bytes must be at least {MIN_BUDGET} (256 MiB), not {budget}");
+    }
+    let limit = || hansard_os::memory::container_limit().map(|limit| limit.clamp(MIN_BUDGET, MAX_DEFAULT));
+    let shares = settings.memory_bytes.or_else(limit).map_or_else(Memory::default, Memory::from_budget);
+    Ok(Memory {
+        block_cache: settings.block_cache_bytes.unwrap_or(shares.block_cache),
+        write_buffers: settings.write_buffer_bytes.unwrap_or(shares.write_buffers),
+        log_cache: settings.log_cache_bytes.unwrap_or(shares.log_cache),
+        shard_cache: settings.shard_cache_bytes.unwrap_or(shares.shard_cache),
+    })
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -149,8 +167,24 @@ mod tests {
 
     #[test]
     fn default_settings_match_default_node_config() {
-        let mut settings = NodeSettings { name: Some("node1".to_owned()), ..NodeSettings::default() };
+        let mut settings =
+            NodeSettings { name: Some("node1".to_owned()), memory_bytes: Some(1 << 30), ..NodeSettings::default() };
         let expected = NodeConfig::new("node1".to_owned(), "default".to_owned(), PathBuf::from("data/node"));
         assert_eq!(format!("{:?}", config(&mut settings).unwrap()), format!("{expected:?}"));
+    }
+
+    #[test]
+    fn budget_sizes_the_caches_that_have_no_setting() {
+        let sized = |budget| {
+            memory(&NodeSettings {
+                memory_bytes: Some(budget),
+                log_cache_bytes: Some(1 << 20),
+                ..NodeSettings::default()
+            })
+        };
+        let expected =
+            Memory { block_cache: 256 << 20, write_buffers: 192 << 20, log_cache: 1 << 20, shard_cache: 16 << 20 };
+        assert_eq!(sized(2 << 30).unwrap(), expected);
+        assert!(sized(512).unwrap_err().to_string().contains("at least"));
     }
 }

@@ -10,6 +10,7 @@ mod peer_clients;
 mod registry;
 mod reports;
 pub(crate) mod shard_calls;
+pub(crate) mod verification;
 
 pub(crate) use binding::Binding;
 pub(crate) use disk_health::DiskHealth;
@@ -175,13 +176,14 @@ impl ClusterMember {
         *self.disk_health.lock()
     }
 
-    /// Whether a node may lead shards. It may not while its disk is nearly full or stalled or its clock is wrong, or
-    /// right after its start.
+    /// Whether a node may lead shards. It may not while its disk is nearly full, stalled or damaged, while its clock
+    /// is wrong, or right after its start.
     pub(crate) fn may_lead(&self, id: u64) -> bool {
         match id == self.local.id {
             true => {
                 !self.is_full()
                     && !self.disk().is_stalled
+                    && !self.store.is_damaged()
                     && self.clocks.wrong().is_none()
                     && self.lifecycle.started.elapsed() >= self.config.leadership_delay
             }

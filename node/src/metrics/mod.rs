@@ -55,6 +55,7 @@ impl Collector for NodeState {
     fn encode(&self, mut encoder: DescriptorEncoder<'_>) -> Result<(), fmt::Error> {
         let Some(node) = self.0.upgrade() else { return Ok(()) };
         let store = node.member.store.stats().view();
+        let memory = node.member.store.engine_memory();
         let fanout = node.routers.fanout.gauges();
         let transfers = node.member.host.transfers();
         // A failed read stops the node, and the store reports the error.
@@ -68,6 +69,7 @@ impl Collector for NodeState {
             ("node_list_changes_sent", "Room list changes sent to routers", node.routers.fanout.changes.sent()),
             ("node_log_records", "Log records synced", store.records),
             ("node_state_written_bytes", "Bytes written to the state engine", store.state_bytes_written),
+            ("node_verified_bytes", "Stored bytes verified in the background", store.verified_bytes),
             ("node_state_flushes", "State engine flushes", store.flushes),
             ("node_snapshot_sent_bytes", "Snapshot bytes sent to other nodes", transfers.sent_bytes()),
             ("node_snapshot_taken_bytes", "Snapshot bytes received from other nodes", transfers.received_bytes()),
@@ -100,6 +102,16 @@ impl Collector for NodeState {
             ("node_disk_free_bytes", "Free disk space in bytes", store.free_bytes as i64),
             ("node_disk_bytes", "Total disk size in bytes", disk_bytes(&node.member.config.data).unwrap_or(0) as i64),
             ("node_disk_slow", "Whether the disk hangs or is very slow", i64::from(node.member.disk().report.is_slow)),
+            ("node_disk_damaged", "Whether stored data is unreadable", i64::from(node.member.store.is_damaged())),
+            ("node_erasure_age_seconds", "Age of the oldest erasure that is still on disk", store.erasure_age_s as i64),
+            (
+                "node_erasure_deadline_seconds",
+                "The setting forget_within_s",
+                node.member.config.forget_within.as_secs() as i64,
+            ),
+            ("node_block_cache_bytes", "Memory used by the read cache", memory.block_cache as i64),
+            ("node_write_buffer_bytes", "Memory used by the write buffers", memory.write_buffers as i64),
+            ("node_log_cache_bytes", "Memory used by cached log entries", store.tail_cache_bytes as i64),
             ("node_state_bytes", "State size on disk in bytes, excluding the log", state_bytes as i64),
             (
                 "node_accepting",

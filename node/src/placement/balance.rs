@@ -1,6 +1,6 @@
 //! Transfers leadership to the nodes that the placement prefers, one shard at a time, and only after leaders have been
-//! stable for a while. A node whose disk is nearly full or whose clock is wrong transfers every leadership that it can,
-//! because the shards that it leads refuse messages.
+//! stable for a while. A node whose disk is nearly full or damaged, or whose clock is wrong, transfers every leadership
+//! that it can, because the shards that it leads refuse requests.
 
 use std::{collections::BTreeMap, time::Duration};
 
@@ -47,7 +47,7 @@ pub(crate) async fn run(node: &ClusterMember, directory: &DirectoryHub) {
         if node.is_full() && is_only_successor(&with_meta_voters(node, &view), &before, me, may_lead) {
             node.disk_pressure.end_recovery();
         }
-        let must_evacuate = node.is_full() || wrong >= WRONG_CLOCK_ROUNDS;
+        let must_evacuate = node.is_full() || node.store.is_damaged() || wrong >= WRONG_CLOCK_ROUNDS;
         if node.is_draining() || !(must_evacuate || stable >= STABLE_ROUNDS) {
             continue;
         }

@@ -47,7 +47,8 @@ pub struct Tuning {
     /// The number of entries between snapshots. A snapshot is a flush that allows the log to be purged. At 50 commands
     /// per entry that is 500,000 commands, which replay in a few seconds after a restart.
     pub snapshot_entries: u64,
-    /// The number of entries kept before a snapshot, so that a follower that was briefly down needs no snapshot.
+    /// The number of entries kept before a snapshot. Unlimited by default, so that absent replicas and incremental
+    /// backups can use all of `log_bytes`.
     pub keep_entries: u64,
     /// The maximum size of a node's log, over all shards. Older entries are purged once their rows are durable, and a
     /// follower that is further behind gets a snapshot. The default of 512 MiB is a minute at full speed, and days in
@@ -78,7 +79,7 @@ impl Default for Tuning {
             snapshot_bytes_per_second: 24 << 20,
             snapshot_chunk_bytes: 128 << 10,
             snapshot_entries: 10_000,
-            keep_entries: 1_000,
+            keep_entries: u64::MAX,
             log_bytes: 512 << 20,
             shard_cache_bytes: 16 << 20,
             appends_in_flight: 8,

@@ -39,9 +39,7 @@ use hansard_domain::level::NEWEST;
 use hansard_domain::meta::{MetaView, NodeInfo};
 use hansard_domain::{ClusterId, NodeId, ShardId};
 use hansard_runtime::Entropy;
-use hansard_storage::{
-    Disk, FreshIdentity, OpenError, Options, RealDisk, RocksOptions, Seams, SnapshotError, Store, StoreError,
-};
+use hansard_storage::{Disk, FreshIdentity, OpenError, Options, RealDisk, Seams, SnapshotError, Store, StoreError};
 
 pub use finalize::{BACKUPS, Contents, Erasure, RestoreOptions, takes_backups};
 pub use lost_office::{LostChange, OfficeRecovery};
@@ -191,7 +189,7 @@ impl Rebuild {
             let _lock = lock.ok_or_else(|| OpenError::Locked(work.clone()))?;
             fs::remove_dir_all(&work).map_err(io("emptying"))?;
         }
-        let rocks = RocksOptions::bounded(config.memory.write_buffers, config.memory.block_cache);
+        let rocks = config.engine_options();
         let options = Options { keys: config.keys.clone(), ..Options::new(&work, fresh) };
         let seams = Seams { fatal: Arc::new(abort), ..Seams::real(&options, rocks) };
         let store = Store::open(options, seams)?;
@@ -215,6 +213,11 @@ impl Rebuild {
             Machine::Meta(meta, _) if meta.view().cluster.is_some() => Ok(meta.view().clone()),
             _ => Err(RebuildError::Wrong("the meta shard is missing, so the cluster cannot be rebuilt".to_owned())),
         }
+    }
+
+    /// Returns the rows of a shard that has been rebuilt.
+    pub fn rebuilt_rows(&self, shard: ShardId) -> Result<hansard_storage::ShardRows, RebuildError> {
+        Ok(self.store.shard(shard)?.rows())
     }
 
     /// Returns the room shards of `view` that this node must rebuild.

@@ -4,6 +4,7 @@
 use std::time::Duration;
 
 use hansard_proto::{reason, rpc::Status, status};
+use hansard_storage::StoreError;
 use tonic::Code;
 
 use crate::shard::{ProposeError, ReadError};
@@ -88,6 +89,11 @@ pub(super) fn reading(error: ReadError) -> Status {
         ReadError::NoQuorum | ReadError::Stopped => not_leader(None),
         ReadError::Overloaded => {
             status::retryable(Code::ResourceExhausted, reason::OVERLOADED, error.to_string(), status::DEFAULT_RETRY)
+        }
+        // The store has logged the damage, and this node is handing over its leaderships.
+        ReadError::Store(StoreError::Engine(_)) => {
+            let text = "this node's copy of the data is damaged; retry, and tell an operator if the error persists";
+            status::unknown_outcome(text)
         }
         ReadError::Store(error) => {
             tracing::error!(%error, "cannot read from storage");

@@ -36,7 +36,12 @@ fn try_open(dir: &Path, keys: &[u8]) -> Result<Store, OpenError> {
     let fresh = FreshIdentity { store: [7; 16], node: 42 };
     let keys = (!keys.is_empty()).then(|| Arc::new(ring(keys)));
     let options = Options { segment_bytes: 1 << 20, keys, ..Options::small(dir, fresh) };
-    let small = RocksOptions { write_buffer_bytes: 1 << 20, block_cache_bytes: 1 << 20, ..RocksOptions::default() };
+    let small = RocksOptions {
+        blob_files: true,
+        write_buffer_bytes: 1 << 20,
+        block_cache_bytes: 1 << 20,
+        ..RocksOptions::default()
+    };
     Store::open_real(options, small)
 }
 

@@ -43,6 +43,13 @@ pub struct WriteBatch {
     pub ops: Vec<WriteOp>,
 }
 
+/// The memory that an engine uses, in bytes.
+#[derive(Clone, Copy, Debug, Default)]
+pub struct EngineMemory {
+    pub block_cache: u64,
+    pub write_buffers: u64,
+}
+
 /// A callback for each key and value of a scan. Returning `false` stops the scan.
 pub type Visit<'a> = dyn FnMut(&[u8], &[u8]) -> bool + 'a;
 
@@ -85,9 +92,12 @@ pub trait Engine: View + 'static {
         Ok(())
     }
 
-    /// Schedules the removal of old versions of the rows in these key ranges from the disk. With `include_blobs`, also
-    /// removes unreferenced values from the blob files. [`reclaim_space`](Self::reclaim_space) does the work in the
-    /// background.
+    /// Starts no more compactions, because one that reads a damaged file fails all later writes.
+    fn stop_compacting(&self) {}
+
+    /// Schedules the removal of old versions of the rows in these ascending key ranges from the disk. With
+    /// `include_blobs`, also removes unreferenced values from the blob files.
+    /// [`reclaim_space`](Self::reclaim_space) does the work in the background.
     fn scrub(&self, _ranges: Vec<(Bytes, Bytes)>, _include_blobs: bool) -> Result<(), EngineError> {
         Ok(())
     }
@@ -109,6 +119,10 @@ pub trait Engine: View + 'static {
     /// Returns the disk space used by rows, including deleted rows, in bytes.
     fn bytes(&self) -> Result<u64, EngineError> {
         Ok(0)
+    }
+
+    fn memory(&self) -> EngineMemory {
+        EngineMemory::default()
     }
 
     /// Returns a point-in-time view, which later writes do not change.

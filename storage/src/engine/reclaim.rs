@@ -127,7 +127,8 @@ impl Reclaimer {
 
     /// See [`Engine::scrub`](super::Engine::scrub).
     pub(super) fn scrub(&self, ranges: Vec<(Bytes, Bytes)>, include_blobs: bool) -> Result<(), EngineError> {
-        ranges.into_iter().for_each(|(from, to)| self.dropped(from, to));
+        let files = self.work.db.live_files().map_err(failed)?;
+        by_file(ranges, &files).into_iter().for_each(|(from, to)| self.dropped(from, to));
         if let Some(newest) = self.work.blob_files()?.into_iter().max().filter(|_| include_blobs) {
             *locked(&self.work.erased) = Some((newest, self.work.db.latest_sequence_number()));
         }
@@ -363,6 +364,23 @@ impl Work {
 
 fn unusable(error: &io::Error) -> EngineError {
     EngineError(format!("cannot use the state directory: {error}"))
+}
+
+/// Merges ascending ranges unless a whole file of the last level lies between them, so that no such file is compacted
+/// twice, or for nothing.
+fn by_file(mut ranges: Vec<(Bytes, Bytes)>, files: &[LiveFile]) -> Vec<(Bytes, Bytes)> {
+    let last = files.iter().map(|file| file.level).max();
+    ranges.dedup_by(|(from, to), (_, end)| {
+        let is_between = |file: &LiveFile| {
+            Some(file.level) == last && file.start_key.as_deref() >= Some(end) && file.end_key.as_deref() < Some(from)
+        };
+        let is_near = !files.iter().any(is_between);
+        if is_near {
+            *end = to.clone();
+        }
+        is_near
+    });
+    ranges
 }
 
 /// Returns an upper bound on the bytes that compacting a dropped range writes before it frees any space. Counts all

@@ -14,7 +14,7 @@ use rocksdb::{
 
 use super::pinned::Pinned;
 use super::reclaim::{GARBAGE_FRACTION, Reclaimer};
-use super::{Engine, EngineError, MIN_BLOB_BYTES, View, Visit, WriteBatch, WriteOp};
+use super::{Engine, EngineError, EngineMemory, MIN_BLOB_BYTES, View, Visit, WriteBatch, WriteOp};
 use crate::disk::{create_private_dir, free_bytes};
 use crate::error::OpenError;
 use crate::options::CheckState;
@@ -36,6 +36,8 @@ pub struct RocksOptions {
     pub bloom_bits: u32,
     /// Background threads for flushes and compactions.
     pub background_jobs: i32,
+    /// Whether new large values go into blob files. Existing blob files are read either way.
+    pub blob_files: bool,
     /// Blob file garbage below this many bytes is not reclaimed.
     pub dead_bytes: u64,
     /// The free disk space, in bytes, that compactions leave for flushes, the log and the manifest.
@@ -51,6 +53,7 @@ impl Default for RocksOptions {
             max_open_files: 512,
             bloom_bits: 10,
             background_jobs: 2,
+            blob_files: false,
             dead_bytes: 256 << 20,
             reserve_bytes: 256 << 20,
         }
@@ -79,8 +82,9 @@ pub struct RocksEngine {
     db: Arc<DB>,
     dir: PathBuf,
     reserve_bytes: u64,
-    /// Whether automatic compactions are paused because disk space is low.
+    /// Whether automatic compactions are paused because disk space is low or a file is damaged.
     compactions_paused: AtomicBool,
+    is_damaged: AtomicBool,
     reclaim: Reclaimer,
 }
 
@@ -136,7 +140,14 @@ impl RocksEngine {
         let db = Arc::new(DB::open(&tuned, dir).map_err(failed)?);
         let (dir, reserve_bytes) = (dir.to_owned(), options.reserve_bytes);
         let reclaim = Reclaimer::new(Arc::clone(&db), dir.clone(), options.dead_bytes, reserve_bytes);
-        Ok(Self { db, dir, reserve_bytes, compactions_paused: AtomicBool::new(false), reclaim })
+        Ok(Self {
+            db,
+            dir,
+            reserve_bytes,
+            compactions_paused: AtomicBool::new(false),
+            is_damaged: AtomicBool::new(false),
+            reclaim,
+        })
     }
 
     /// Opens or creates the database in `dir`, but only after `check` has accepted its content in read-only mode.
@@ -244,18 +255,19 @@ fn engine_options(from: &RocksOptions) -> Result<Options, EngineError> {
     options.set_memtable_whole_key_filtering(true);
     options.set_memtable_prefix_bloom_ratio(0.1);
     // With blob files, blocks of entries are written once, and compactions move only the references to them.
-    options.set_enable_blob_files(true);
+    options.set_enable_blob_files(from.blob_files);
     options.set_min_blob_size(MIN_BLOB_BYTES as u64);
     options.set_blob_file_size(4 * from.write_buffer_bytes as u64);
     options.set_enable_blob_gc(true);
     options.set_blob_gc_age_cutoff(0.0);
     options.set_blob_gc_force_threshold(GARBAGE_FRACTION);
-    // A flush writes only about a megabyte of keys to level 0, so allow twice the default number of files there before
-    // the next level is rewritten.
+    // With blob files, a flush writes only about a megabyte of keys to level 0, so allow twice the default number of
+    // files there before the next level is rewritten.
     options.set_level_zero_file_num_compaction_trigger(8);
     options.set_level_compaction_dynamic_level_bytes(true);
     options.set_max_bytes_for_level_base(4 * from.write_buffer_bytes as u64);
-    options.set_target_file_size_base(from.write_buffer_bytes as u64);
+    // An erasure rewrites whole files.
+    options.set_target_file_size_base(from.write_buffer_bytes as u64 / 2);
     options.set_max_open_files(from.max_open_files);
     // Blob values are read one at a time, even during a full scan. Without kernel read-ahead each read would wait for
     // the disk, and RocksDB disables read-ahead unless this option is off.
@@ -330,7 +342,11 @@ impl Engine for RocksEngine {
     }
 
     fn reclaim_space(&self) -> Result<(), EngineError> {
-        self.reclaim.start_if_due()
+        if self.is_damaged.load(Ordering::Relaxed) { Ok(()) } else { self.reclaim.start_if_due() }
+    }
+
+    fn stop_compacting(&self) {
+        self.is_damaged.store(true, Ordering::Relaxed);
     }
 
     fn scrub(&self, ranges: Vec<(Bytes, Bytes)>, include_blobs: bool) -> Result<(), EngineError> {
@@ -350,13 +366,14 @@ impl Engine for RocksEngine {
         let free =
             free_bytes(&self.dir).map_err(|error| EngineError(format!("cannot determine free disk space: {error}")))?;
         let tables = property(&self.db, "rocksdb.live-sst-files-size")?;
-        let paused = free < self.reserve_bytes.saturating_add(tables.min(MAX_COMPACTION_BYTES));
+        let paused = self.is_damaged.load(Ordering::Relaxed)
+            || free < self.reserve_bytes.saturating_add(tables.min(MAX_COMPACTION_BYTES));
         if self.compactions_paused.swap(paused, Ordering::Relaxed) != paused {
             tracing::warn!(
                 free,
                 tables,
                 held = paused,
-                "compactions paused or resumed because free disk space changed"
+                "compactions paused or resumed because of free disk space or damage"
             );
             self.db.set_options(&[("disable_auto_compactions", &paused.to_string())]).map_err(failed)?;
         }
@@ -365,6 +382,14 @@ impl Engine for RocksEngine {
 
     fn bytes(&self) -> Result<u64, EngineError> {
         Ok(property(&self.db, "rocksdb.total-sst-files-size")? + property(&self.db, "rocksdb.total-blob-file-size")?)
+    }
+
+    fn memory(&self) -> EngineMemory {
+        let bytes = |name| property(&self.db, name).unwrap_or(0);
+        EngineMemory {
+            block_cache: bytes("rocksdb.block-cache-usage"),
+            write_buffers: bytes("rocksdb.size-all-mem-tables"),
+        }
     }
 
     fn view(&self) -> Box<dyn View> {

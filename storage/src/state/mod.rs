@@ -4,6 +4,7 @@ pub(crate) mod directory;
 pub(crate) mod former_replica;
 pub(crate) mod pending_erasures;
 pub(crate) mod tables;
+mod verify;
 
 use std::sync::Arc;
 
@@ -26,9 +27,19 @@ pub struct ShardRows {
     pub(crate) tables: Arc<Tables>,
     pub(crate) shard: Arc<ShardTables>,
     pub(crate) front: Arc<Front>,
+    /// Whether a failed read is only counted, instead of being fatal.
+    pub(crate) is_reader: bool,
 }
 
 impl ShardRows {
+    /// Returns a handle whose failed reads mark the store as [damaged](crate::Store::is_damaged) instead of calling the
+    /// fatal hook. Use it for requests that another replica can serve: their retries would otherwise end one node after
+    /// another.
+    #[must_use]
+    pub fn for_reader(self) -> Self {
+        Self { is_reader: true, ..self }
+    }
+
     /// Writes the changes and the applied mark in one atomic batch. They are readable on return and durable after a
     /// flush. Until then, replaying the log restores them after a crash.
     ///
@@ -96,7 +107,7 @@ impl ShardRows {
     /// # Errors
     /// Fails if the engine fails or the shard was removed.
     pub fn view(&self) -> Result<RowsView, StoreError> {
-        RowsView::new(Arc::clone(&self.tables), self.shard.id)
+        RowsView::new(Arc::clone(&self.tables), self.shard.id, self.is_reader)
     }
 }
 
@@ -129,11 +140,11 @@ fn scan(
     failed.map_or(Ok(()), Err)
 }
 
-/// Treats a failed scan as fatal. The scan has visited only some of the rows, and the visitor cannot detect that.
-fn check_scan(tables: &Tables, scanned: Result<(), EngineError>) -> Result<(), StoreError> {
+/// Reports a failed scan. The scan has visited only some of the rows, and the visitor cannot detect that.
+fn check_scan(tables: &Tables, scanned: Result<(), EngineError>, is_reader: bool) -> Result<(), StoreError> {
     match scanned {
         Err(_) if bug::is(Bug::IteratorStatusIgnored) => Ok(()),
-        scanned => scanned.map_err(|error| tables.failed(error)),
+        scanned => scanned.map_err(|error| tables.read_failed(error, is_reader)),
     }
 }
 
@@ -149,7 +160,7 @@ impl Rows for ShardRows {
         let row = engine.get(&row_key(keyspace, table as u8, key));
         let row = row
             .and_then(|row| decrypt_value(self.tables.encryptor.as_deref(), engine, keyspace, (table as u8, key), row));
-        row.map_err(|error| self.tables.failed(error))
+        row.map_err(|error| self.tables.read_failed(error, self.is_reader))
     }
 
     fn scan(
@@ -172,7 +183,7 @@ impl Rows for ShardRows {
         let (from, to) = range(keyspace, table, from, to);
         let scanned =
             scan(&self.tables, engine, keyspace, (&from, &to, reverse), &mut |key, value| visit(&key[PREFIX..], value));
-        check_scan(&self.tables, scanned)
+        check_scan(&self.tables, scanned, self.is_reader)
     }
 }
 
@@ -183,22 +194,23 @@ pub struct RowsView {
     tables: Arc<Tables>,
     keyspace: Keyspace,
     mark: Option<AppliedMark>,
+    is_reader: bool,
 }
 
 impl RowsView {
     /// Reads the keyspace and the applied mark from the same view as the rows.
-    fn new(tables: Arc<Tables>, shard: ShardId) -> Result<Self, StoreError> {
+    fn new(tables: Arc<Tables>, shard: ShardId, is_reader: bool) -> Result<Self, StoreError> {
         let view = tables.engine.view();
         let listed = directory::find(view.as_ref(), shard)?.ok_or(StoreError::ShardGone)?;
         if listed.row.removed {
             return Err(StoreError::ShardGone);
         }
-        Ok(Self { tables, view, keyspace: listed.row.keyspace, mark: listed.mark })
+        Ok(Self { tables, view, keyspace: listed.row.keyspace, mark: listed.mark, is_reader })
     }
 
     /// Returns a view of the current rows in any keyspace.
     pub(crate) fn of_keyspace(tables: &Arc<Tables>, keyspace: Keyspace) -> Self {
-        Self { tables: Arc::clone(tables), view: tables.engine.view(), keyspace, mark: None }
+        Self { tables: Arc::clone(tables), view: tables.engine.view(), keyspace, mark: None, is_reader: false }
     }
 
     /// Returns the last log entry that was applied when the view was created.
@@ -220,7 +232,7 @@ impl RowsView {
             // Skip the table of salts, because the receiver encrypts the rows with its own keys.
             key[PREFIX - 1] == Table::ContentKey as u8 || visit(&key[PREFIX - 1..], value)
         });
-        check_scan(&self.tables, scanned)
+        check_scan(&self.tables, scanned, self.is_reader)
     }
 }
 
@@ -232,7 +244,7 @@ impl Rows for RowsView {
         let row = view.get(&row_key(keyspace, table as u8, key));
         let row = row
             .and_then(|row| decrypt_value(self.tables.encryptor.as_deref(), view, keyspace, (table as u8, key), row));
-        row.map_err(|error| self.tables.failed(error))
+        row.map_err(|error| self.tables.read_failed(error, self.is_reader))
     }
 
     fn scan(
@@ -252,6 +264,6 @@ impl Rows for RowsView {
         let scanned = scan(&self.tables, view, self.keyspace, (&from, &to, reverse), &mut |key, value| {
             visit(&key[PREFIX..], value)
         });
-        check_scan(&self.tables, scanned)
+        check_scan(&self.tables, scanned, self.is_reader)
     }
 }

@@ -8,44 +8,61 @@ use std::collections::BTreeMap;
 use std::sync::MutexGuard;
 
 use bytes::Bytes;
+use hansard_domain::{Key, Table};
 
 use super::directory::{self, Keyspace, PREFIX};
 use super::tables::{Tables, drop_keyspace};
 use crate::codec::{CodecError, Cursor, put_varint};
-use crate::encryption::KeyId;
-use crate::engine::{EngineError, WriteOp};
+use crate::encryption::{KeyId, is_encrypted_block};
+use crate::engine::{EngineError, MIN_BLOB_BYTES, WriteOp};
 use crate::error::StoreError;
 use crate::locked;
 
 const VERSION: u8 = 1;
 
-/// The key prefix of one table in one keyspace.
-type TablePrefix = [u8; PREFIX];
+/// Bounds the size of the row, which every erasure rewrites. Beyond it, the closest ranges are merged.
+const MAX_RANGES: usize = 512;
 
 /// The key ranges in which erased data may still be on the disk.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) struct PendingErasures {
-    /// For each table, the first and last key from which data was erased.
-    ranges: BTreeMap<TablePrefix, (Vec<u8>, Vec<u8>)>,
+    /// The first and last key of each range. Ranges do not overlap.
+    ranges: BTreeMap<Vec<u8>, Vec<u8>>,
     /// Whether an erased value was large enough to be in a blob file.
     pub(crate) has_blobs: bool,
     /// The key with which all rows have been re-encrypted, if any. All their earlier versions must then be scrubbed.
     pub(crate) reencrypted_with: Option<KeyId>,
-    /// Counts updates, so that a further erasure in the same rows is noticed during a scrub. It is not stored, because
-    /// a restart repeats the entire scrub.
-    updates: u64,
+    /// The part that was added since the last scrub began, and that stays pending after it. It is not stored, because a
+    /// restart repeats the entire scrub.
+    later: Option<Box<PendingErasures>>,
 }
 
 impl PendingErasures {
-    /// Records an erasure in the row with this engine key.
-    pub(crate) fn add(&mut self, key: &[u8]) {
-        let prefix = *key.first_chunk().expect("rows have a keyspace and a table");
-        let (first, last) = self.ranges.entry(prefix).or_insert_with(|| (key.to_vec(), key.to_vec()));
-        if key < &first[..] {
-            *first = key.to_vec();
+    /// Records an erasure in the rows from the engine key `first` to `last`, inclusive.
+    pub(crate) fn add(&mut self, first: &[u8], last: &[u8]) {
+        let (mut first, mut last) = (first.to_vec(), last.to_vec());
+        while let Some((start, end)) = self.ranges.range(..=last.clone()).next_back().filter(|(_, end)| **end >= first)
+        {
+            let (start, end) = (start.clone(), end.clone());
+            self.ranges.remove(&start);
+            (first, last) = (first.min(start), last.max(end));
         }
-        if key > &last[..] {
-            *last = key.to_vec();
+        self.ranges.insert(first, last);
+        if self.ranges.len() > MAX_RANGES {
+            self.merge_closest();
+        }
+    }
+
+    /// Merges the neighbours whose keys share the longest prefix, such as two ranges of one room. Ranges of different
+    /// tables stay apart.
+    fn merge_closest(&mut self) {
+        let shared = |one: &[u8], other: &[u8]| one.iter().zip(other).take_while(|(a, b)| a == b).count();
+        let pairs = self.ranges.iter().zip(self.ranges.iter().skip(1));
+        let closest = pairs.map(|((first, end), (start, last))| (shared(end, start), first, start, last)).max();
+        if let Some((PREFIX.., first, start, last)) = closest {
+            let (first, start, last) = (first.clone(), start.clone(), last.clone());
+            self.ranges.remove(&start);
+            self.ranges.insert(first, last);
         }
     }
 
@@ -55,14 +72,14 @@ impl PendingErasures {
             return vec![(Bytes::new(), Bytes::from_static(&[0xff; PREFIX]))];
         }
         let key_after = |last: &[u8]| Bytes::from([last, &[0]].concat());
-        self.ranges.values().map(|(first, last)| (Bytes::copy_from_slice(first), key_after(last))).collect()
+        self.ranges.iter().map(|(first, last)| (Bytes::copy_from_slice(first), key_after(last))).collect()
     }
 
     pub(crate) fn encode(&self) -> Vec<u8> {
         let mut out = vec![VERSION, u8::from(self.has_blobs), u8::from(self.reencrypted_with.is_some())];
         out.extend_from_slice(self.reencrypted_with.as_ref().map_or(&[], |key| &key.0));
         put_varint(&mut out, self.ranges.len() as u64);
-        for key in self.ranges.values().flat_map(|(first, last)| [first, last]) {
+        for key in self.ranges.iter().flat_map(|(first, last)| [first, last]) {
             put_varint(&mut out, key.len() as u64);
             out.extend_from_slice(key);
         }
@@ -77,13 +94,11 @@ impl PendingErasures {
             found.reencrypted_with = Some(KeyId(cursor.array()?));
         }
         for _ in 0..cursor.varint()? {
-            for _ in 0..2 {
-                let key = cursor.prefixed()?;
-                if key.len() < PREFIX {
-                    return Err(CodecError::Short);
-                }
-                found.add(key);
+            let (first, last) = (cursor.prefixed()?, cursor.prefixed()?);
+            if first.len().min(last.len()) < PREFIX {
+                return Err(CodecError::Short);
             }
+            found.add(first.min(last), first.max(last));
         }
         cursor.finish()?;
         Ok(found)
@@ -96,7 +111,7 @@ impl Tables {
         let key = self.encryptor.as_ref().map(|encryptor| encryptor.status());
         self.write_with_erasures(Vec::new(), |pending| {
             pending.reencrypted_with = key.as_ref().map(|key| key.newest);
-            pending.has_blobs |= key.is_some_and(|key| key.has_plaintext);
+            pending.has_blobs |= key.as_ref().is_some_and(|key| key.has_plaintext);
         })
     }
 
@@ -104,16 +119,44 @@ impl Tables {
     pub(super) fn write_with_erasures(
         &self,
         mut ops: Vec<WriteOp>,
-        update: impl FnOnce(&mut PendingErasures),
+        update: impl Fn(&mut PendingErasures),
     ) -> Result<(), StoreError> {
         let mut current = self.lock_pending_erasures();
         let mut next = current.clone().unwrap_or_default();
         update(&mut next);
-        next.updates += 1;
+        update(next.later.get_or_insert_default());
         ops.push(WriteOp::Put(directory::pending_erasures_key().into(), next.encode().into()));
         self.write(ops)?;
         *current = Some(next);
         Ok(())
+    }
+
+    /// Writes a batch that erases data from the rows in `erased`.
+    pub(super) fn write_erasing(
+        &self,
+        keyspace: Keyspace,
+        ops: Vec<WriteOp>,
+        erased: &[(Table, Key)],
+    ) -> Result<(), StoreError> {
+        let (mut ranges, mut has_blobs) = (Vec::with_capacity(erased.len()), false);
+        for (table, row) in erased {
+            let key = directory::row_key(keyspace, *table as u8, row);
+            let before = self.engine.get(&key).map_err(|e| self.failed(e))?.unwrap_or_default();
+            if *table == Table::Event && self.encryptor.is_some() {
+                let salts = directory::row_key(keyspace, Table::ContentKey as u8, row);
+                ranges.push((salts.clone(), [&salts[..], &[0xff]].concat()));
+            }
+            // An old encrypted block is unreadable once its salts are scrubbed, unless it was once unencrypted.
+            let is_encrypted = *table == Table::Event && is_encrypted_block(&before);
+            has_blobs |= before.len() >= MIN_BLOB_BYTES && !is_encrypted;
+            if !is_encrypted || self.has_plaintext() {
+                ranges.push((key.clone(), key));
+            }
+        }
+        self.write_with_erasures(ops, |pending| {
+            ranges.iter().for_each(|(first, last)| pending.add(first, last));
+            pending.has_blobs |= has_blobs;
+        })
     }
 
     fn lock_pending_erasures(&self) -> MutexGuard<'_, Option<PendingErasures>> {
@@ -125,10 +168,16 @@ impl Tables {
         self.lock_pending_erasures().clone()
     }
 
-    /// Flushes, and starts the engine's scrub of `pending`. Later erasures need another scrub.
-    pub(crate) fn begin_scrub(&self, pending: &PendingErasures) -> Result<(), StoreError> {
+    /// Flushes, starts the engine's scrub of the pending erasures, and returns them. Later erasures need another scrub.
+    pub(crate) fn begin_scrub(&self) -> Result<PendingErasures, StoreError> {
+        let pending = self.lock_pending_erasures().as_mut().map(|pending| {
+            pending.later = None;
+            pending.clone()
+        });
+        let pending = pending.unwrap_or_default();
         self.flush()?;
-        self.engine.scrub(pending.ranges(), pending.has_blobs).map_err(|e| self.failed(e))
+        self.engine.scrub(pending.ranges(), pending.has_blobs).map_err(|e| self.failed(e))?;
+        Ok(pending)
     }
 
     /// Advances the engine's scrub, and returns whether it has finished.
@@ -140,11 +189,13 @@ impl Tables {
     /// Records that the data in `pending` is no longer on the disk.
     pub(crate) fn finish_scrub(&self, pending: &PendingErasures) -> Result<(), StoreError> {
         let mut current = self.lock_pending_erasures();
-        // If more was erased during the scrub, keep everything pending, so that the next scrub repeats it all.
-        if current.as_ref() == Some(pending) {
-            self.write(vec![WriteOp::Delete(directory::pending_erasures_key().into())])?;
-            *current = None;
-        }
+        let later = current.as_ref().and_then(|current| current.later.as_deref().cloned());
+        let key = directory::pending_erasures_key().into();
+        self.write(vec![match &later {
+            Some(later) => WriteOp::Put(key, later.encode().into()),
+            None => WriteOp::Delete(key),
+        }])?;
+        *current = later;
         if let Some(encryptor) =
             self.encryptor.as_ref().filter(|encryptor| pending.reencrypted_with == Some(encryptor.status().newest))
         {
@@ -213,9 +264,9 @@ mod tests {
     #[test]
     fn pending_erasures_row_matches_golden_file() {
         let mut pending = PendingErasures { has_blobs: true, ..PendingErasures::default() };
-        for key in [b"\0\0\0\x01\x04c", b"\0\0\0\x01\x04a", b"\0\0\0\x01\x04b", b"\0\0\0\x02\x04z"] {
-            pending.add(key);
-        }
+        pending.add(b"\0\0\0\x01\x04b", b"\0\0\0\x01\x04c");
+        pending.add(b"\0\0\0\x01\x04a", b"\0\0\0\x01\x04b");
+        pending.add(b"\0\0\0\x02\x04z", b"\0\0\0\x02\x04z");
         crate::golden::check("forgetting_row", &pending.encode());
         assert_eq!(PendingErasures::decode(&pending.encode()).as_ref(), Ok(&pending));
         let range = |from: &'static [u8], to: &'static [u8]| (Bytes::from_static(from), Bytes::from_static(to));
@@ -224,5 +275,17 @@ mod tests {
         assert_eq!(pending.ranges(), expected);
         let pending = PendingErasures { reencrypted_with: Some(KeyId([1, 2, 3, 4])), ..pending };
         assert_eq!((PendingErasures::decode(&pending.encode()).as_ref(), pending.ranges().len()), (Ok(&pending), 1));
+    }
+
+    #[test]
+    fn ranges_cover_every_erasure_but_not_the_rooms_between() {
+        let key = |room: u8, seq: u16| [&b"\0\0\0\x01\x04"[..], &[room], &seq.to_be_bytes()].concat();
+        let erased: Vec<_> = (0..20).flat_map(|seq| (0..48).map(move |room| key(2 * room, seq))).collect();
+        let mut pending = PendingErasures::default();
+        erased.iter().for_each(|key| pending.add(key, key));
+        let ranges = PendingErasures::decode(&pending.encode()).unwrap().ranges();
+        let covers = |key: &Vec<u8>| ranges.iter().any(|(from, to)| from <= key && to > key);
+        assert!(ranges.len() <= MAX_RANGES && erased.iter().all(covers));
+        assert!(!(0..48).any(|room| covers(&key(2 * room + 1, 0))));
     }
 }

@@ -13,8 +13,8 @@ use super::directory::{self, Keyspace, ListedShard, ShardRow};
 use super::former_replica::FormerReplica;
 use super::pending_erasures::PendingErasures;
 use crate::disk::DiskLock;
-use crate::encryption::{Encryptor, is_encrypted_block};
-use crate::engine::{Engine, EngineError, MIN_BLOB_BYTES, WriteBatch, WriteOp};
+use crate::encryption::Encryptor;
+use crate::engine::{Engine, EngineError, WriteBatch, WriteOp};
 use crate::error::StoreError;
 use crate::locked;
 use crate::log::Front;
@@ -247,30 +247,7 @@ impl Tables {
         if erased.is_empty() {
             Stats::add(&shard.written, self.write_counted(ops)?);
         } else {
-            let mut keys = Vec::with_capacity(erased.len());
-            for (table, key) in erased {
-                let key = directory::row_key(keyspace, *table as u8, key);
-                let before = self.engine.get(&key).map_err(|e| self.failed(e))?;
-                // An old encrypted block needs no blob scrub, because it is unreadable once its rows of salts are
-                // scrubbed.
-                let is_blob =
-                    before.is_some_and(|before| before.len() >= MIN_BLOB_BYTES && !is_encrypted_block(&before));
-                if *table == Table::Event {
-                    let salts = Table::ContentKey as u8;
-                    keys.push((directory::row_key(keyspace, salts, &key[directory::PREFIX..]), false));
-                    keys.push((
-                        directory::row_key(keyspace, salts, &[&key[directory::PREFIX..], &[0xff]].concat()),
-                        false,
-                    ));
-                }
-                keys.push((key, is_blob));
-            }
-            self.write_with_erasures(ops, |pending| {
-                for (key, is_blob) in keys {
-                    pending.add(&key);
-                    pending.has_blobs |= is_blob;
-                }
-            })?;
+            self.write_erasing(keyspace, ops, erased)?;
         }
         failpoint::pass(Point::StateCommitted);
         // Set the mark after the write, so that a flush that sees the mark also covers the rows.

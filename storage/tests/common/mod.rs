@@ -108,6 +108,11 @@ pub(crate) fn apply_to(shard: &ShardStore, term: u64, index: u64) {
 
 pub(crate) fn open_real(dir: &Path) -> Result<Store, OpenError> {
     let options = Options { segment_bytes: 1 << 20, ..Options::small(dir, FRESH) };
-    let small = RocksOptions { write_buffer_bytes: 1 << 20, block_cache_bytes: 1 << 20, ..RocksOptions::default() };
+    let small = RocksOptions {
+        blob_files: true,
+        write_buffer_bytes: 1 << 20,
+        block_cache_bytes: 1 << 20,
+        ..RocksOptions::default()
+    };
     Store::open_real(options, small)
 }

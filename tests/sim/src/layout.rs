@@ -121,7 +121,7 @@ pub(crate) fn node_config(size: Size, index: usize, generation: u64, snapshot_en
     config.bootstrap_expect = if index < size.initial_nodes && generation == 0 { size.initial_nodes as u32 } else { 0 };
     config.shards = size.shards;
     config.allow_plaintext = true;
-    config.snapshot_entries = snapshot_entries;
+    config.snapshot_entries = Some(snapshot_entries);
     config.log_bytes = LOG_BYTES;
     config.snapshot_chunk_bytes = CHUNK_BYTES;
     config.keep_moved = KEEP_MOVED;

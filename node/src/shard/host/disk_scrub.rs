@@ -5,6 +5,7 @@
 //! purge it.
 
 use std::sync::Arc;
+use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 use hansard_storage::StoreError;
@@ -20,42 +21,46 @@ const MAX_POLL_INTERVAL: Duration = Duration::from_secs(1);
 /// It is normally overwritten in time, but this node does not learn of later erasures in those shards. Any data that
 /// may remain after a week is scrubbed, which on a node without a cluster key rewrites the whole state.
 const LEFT_BEHIND_US: i64 = 7 * 24 * 3_600 * 1_000_000;
-/// The maximum time that followers get to replicate the old log segments before the purge. A follower that lacks purged
-/// entries needs a snapshot.
-const FOLLOWER_GRACE: Duration = Duration::from_secs(10);
+/// The share of the deadline for which a scrub keeps the old log segments, so that backups and absent replicas can
+/// still read them. An erasure waits for at most two scrubs, which leaves a tenth of the deadline to spare.
+const GRACE_SHARE: f64 = 0.45;
 
 /// Returns the interval between checks, given that erased data may stay on disk for `within`.
 pub(crate) fn period(within: Duration) -> Duration {
-    MAX_POLL_INTERVAL.min(within / 10)
+    MAX_POLL_INTERVAL.min(within / 50)
 }
 
 impl ShardHost {
     /// Scrubs erased data from the disk within `within` of each erasure. Runs until it is aborted.
     pub async fn scrub_erased_data(self: Arc<Self>, within: Duration) {
-        let poll_interval = period(within);
-        // Erasures left over from before a restart have already waited, so the first scrub starts sooner.
-        let mut delay = within / 10;
-        let mut since = None;
+        // Erasures left over from before a restart have already waited, so their scrub is shorter.
+        let (mut grace, mut oldest) = (within / 10, None);
         loop {
-            sleep(poll_interval).await;
+            sleep(period(within)).await;
             if let Err(error) = blocking(|| self.expire_left_behind()) {
                 tracing::error!(%error, "failed to check for data left by removed replicas");
             }
             if !self.seams.store.needs_scrub() {
-                (delay, since) = (within / 2, None);
+                self.report_erasure_age(Duration::ZERO);
+                (grace, oldest) = (within.mul_f64(GRACE_SHARE), None);
                 continue;
             }
-            // Waiting lets one scrub cover further erasures too.
-            if since.get_or_insert_with(Instant::now).elapsed() < delay {
+            // Waiting lets one scrub cover a series of erasures.
+            let (since, started) = (*oldest.get_or_insert_with(Instant::now), Instant::now());
+            if started < since + within / 100 {
                 continue;
             }
-            match self.scrub_now(within / 2, poll_interval).await {
-                Ok(took) => tracing::info!(?took, "removed erased data from disk"),
+            match self.scrub_now(since, grace, within).await {
+                Ok(()) => tracing::info!(took = ?started.elapsed(), "removed erased data from disk"),
                 // The store has reported the failure and terminates the process.
                 Err(error) => tracing::error!(%error, "failed to remove erased data from disk"),
             }
-            (delay, since) = (within / 2, None);
+            (grace, oldest) = (within.mul_f64(GRACE_SHARE), Some(started));
         }
+    }
+
+    fn report_erasure_age(&self, age: Duration) {
+        self.seams.store.stats().erasure_age_s.store(age.as_secs(), Ordering::Relaxed);
     }
 
     /// Schedules the data of removed replicas for scrubbing once it is older than `LEFT_BEHIND_US`.
@@ -68,27 +73,29 @@ impl ShardHost {
         }
     }
 
-    async fn scrub_now(&self, within: Duration, poll_interval: Duration) -> Result<Duration, StoreError> {
-        let (started, mut is_late) = (Instant::now(), false);
-        let scrub = blocking(|| self.seams.store.begin_scrub())?;
-        sleep(FOLLOWER_GRACE.min(within / 4)).await;
+    /// Runs one scrub. `since` is the time of the oldest erasure that it covers.
+    async fn scrub_now(&self, since: Instant, grace: Duration, within: Duration) -> Result<(), StoreError> {
+        // If the previous scrub was slow, the deadline takes precedence over the readers.
+        let purge_at = (Instant::now() + grace).min(since + within.mul_f64(2.0 * GRACE_SHARE));
+        let (scrub, mut is_late) = (blocking(|| self.seams.store.begin_scrub())?, false);
         while !blocking(|| self.seams.store.poll_scrub(&scrub))? {
-            let kept = self.seams.store.entries_blocking_scrub(&scrub);
+            let kept =
+                if Instant::now() < purge_at { Vec::new() } else { self.seams.store.entries_blocking_scrub(&scrub) };
             for (shard, index) in &kept {
                 if let Some(replica) = self.replica(*shard) {
                     replica.purge_log_to(*index).await;
                 }
             }
-            if started.elapsed() > within && !std::mem::replace(&mut is_late, true) {
-                let log_of = kept.len();
+            self.report_erasure_age(since.elapsed());
+            if since.elapsed() > within && !std::mem::replace(&mut is_late, true) {
                 tracing::warn!(
-                    log_of,
+                    log_of = kept.len(),
                     "removal of erased data from disk is overdue; check that there is enough free space to rewrite \
                      files"
                 );
             }
-            sleep(poll_interval).await;
+            sleep(period(within)).await;
         }
-        Ok(started.elapsed())
+        Ok(())
     }
 }

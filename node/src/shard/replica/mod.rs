@@ -177,9 +177,9 @@ impl Replica {
         &self.inner.store
     }
 
-    /// Returns the locally applied rows.
+    /// Returns the locally applied rows. A failed read makes the node give up its leaderships.
     pub fn rows(&self) -> ShardRows {
-        self.inner.store.rows()
+        self.inner.store.rows().for_reader()
     }
 
     pub fn progress(&self) -> &Progress {
