@@ -16,10 +16,11 @@ use hansard_objects::ObjectsError;
 use tokio::sync::OnceCell;
 
 use super::erasures;
+use super::log_gaps::LogGap;
 use super::manifest::{Manifest, Shard};
-use super::pack::StoredObject;
 use super::point::has_meta;
 use super::repository::Repository;
+use super::source::Source;
 use crate::exit::Failure;
 
 /// The number of manifests read concurrently.
@@ -56,72 +57,49 @@ struct Span {
     repository: Arc<Repository>,
     first: Manifest,
     last: Manifest,
-    /// The last backup before any lost manifest. Loaded on demand, because that reads the entire chain.
-    last_intact: OnceCell<Option<Manifest>>,
-}
-
-/// The backups from which a shard is restored.
-#[derive(Clone)]
-pub(super) struct Source {
-    pub(super) repository: Arc<Repository>,
-    /// Starts with the only full backup, which lacks the shard if it was added later.
-    pub(super) lineage: Arc<[Manifest]>,
-}
-
-/// Whether a shard's log at `copy` has reached `position`. The term tells apart the logs before and after a forced
-/// failover, which reuse indexes.
-fn reaches(copy: &Shard, position: &Shard) -> bool {
-    copy.term >= position.term && copy.index >= position.index
-}
-
-impl Source {
-    /// Returns a shard's entries in the backups, starting with the one that has its rows or the start of its log.
-    pub(super) fn copies(&self, shard: ShardId) -> impl Iterator<Item = &Shard> {
-        let name = shard.to_string();
-        self.lineage.iter().filter_map(move |backup| backup.shards.get(&name))
-    }
-
-    pub(super) fn objects(&self, shard: ShardId) -> impl Iterator<Item = &StoredObject> {
-        self.copies(shard).flat_map(|copy| copy.rows.iter().chain(&copy.log))
-    }
+    /// The last backup before any lost manifest, and the gaps. Loaded on demand, because that reads the entire chain.
+    last_intact: OnceCell<(Option<Manifest>, Vec<LogGap>)>,
 }
 
 impl Span {
     fn begins_in_time(&self, point: &RestorePoint, shard: &str, position: &Shard) -> bool {
         // Rows cannot be rolled back, whereas a log from the shard's start can be replayed to any point.
         self.first.shards.get(shard).filter(|first| !first.from_start).is_none_or(|first| {
-            reaches(position, first) && point.moment_us.is_none_or(|moment_us| self.first.until_us <= moment_us)
+            position.reaches(first) && point.moment_us.is_none_or(|moment_us| self.first.until_us <= moment_us)
         })
     }
 
     /// Whether the chain has a shard's log up to `position`.
     async fn has_log_until(&self, point: &RestorePoint, shard: &str, position: &Shard) -> Result<bool> {
         Ok(self.first.cluster == point.manifest.cluster
-            && self.last.shards.get(shard).is_some_and(|last| reaches(last, position))
-            && self.is_intact_until(shard, position).await?)
+            && self.last.shards.get(shard).is_some_and(|last| last.reaches(position))
+            && self.is_intact_until(shard, position, point.moment_us).await?)
     }
 
     /// Whether a shard's log in this chain ends exactly where the incremental backups of `next` begin.
     async fn is_continued_by(&self, next: &Span, point: &RestorePoint, shard: &str) -> Result<bool> {
         let Some(start) = next.first.shards.get(shard) else { return Ok(false) };
         Ok(Arc::ptr_eq(&self.repository, &next.repository)
-            && self.last.shards.get(shard).is_some_and(|last| reaches(start, last))
+            && self.last.shards.get(shard).is_some_and(|last| start.reaches(last))
             && self.has_log_until(point, shard, start).await?)
     }
 
-    /// Whether the chain has all manifests up to a position that it covers.
-    async fn is_intact_until(&self, shard: &str, position: &Shard) -> Result<bool> {
+    /// Whether the chain has all manifests up to a position that it covers, and no gap there.
+    async fn is_intact_until(&self, shard: &str, position: &Shard, moment_us: Option<i64>) -> Result<bool> {
         let load = async {
             let chain = &self.first.chain;
             let ids = self.repository.objects.folders(chain).await?;
             let (mut manifests, mut last) = (read_intact(&self.repository, chain, ids), None);
+            let mut gaps = Vec::new();
             while let Some(manifest) = manifests.try_next().await? {
+                gaps.extend(last.iter().flat_map(|last| LogGap::between(last, &manifest)));
                 last = Some(manifest);
             }
-            anyhow::Ok(last)
+            anyhow::Ok((last, gaps))
         };
-        let last = self.last_intact.get_or_try_init(|| load).await?;
-        Ok(last.as_ref().and_then(|last| last.shards.get(shard)).is_some_and(|last| reaches(last, position)))
+        let (last, gaps) = self.last_intact.get_or_try_init(|| load).await?;
+        Ok(last.as_ref().and_then(|last| last.shards.get(shard)).is_some_and(|last| last.reaches(position))
+            && !gaps.iter().any(|gap| gap.shard == shard && gap.contains(position, moment_us)))
     }
 }
 
@@ -369,7 +347,9 @@ impl Catalog {
                 }
             };
             let source = Source { repository: repository.clone(), lineage: lineage.into() };
-            sources.extend(shards.into_iter().map(|shard| (shard, source.clone())));
+            for shard in shards {
+                sources.insert(shard, source.without_gaps(shard, &point.manifest, point.moment_us)?);
+            }
         }
         Ok(sources)
     }
@@ -481,7 +461,7 @@ async fn first_reaching(span: &Span, target: &Manifest, shards: &[ShardId]) -> R
     let chain = &span.first.chain;
     let mut manifests = read_intact(&span.repository, chain, span.repository.objects.folders(chain).await?);
     while let Some(manifest) = manifests.try_next().await? {
-        if positions.iter().all(|(shard, position)| manifest.shard(*shard).is_ok_and(|copy| reaches(copy, position))) {
+        if positions.iter().all(|(shard, position)| manifest.shard(*shard).is_ok_and(|copy| copy.reaches(position))) {
             return Ok(manifest);
         }
     }

@@ -248,3 +248,25 @@ async fn unreachable_shard_makes_a_point_incomplete_unless_an_older_copy_is_allo
     assert_eq!(point.manifest.position(shard_id(1)).unwrap().until_us, Some(30));
     assert_eq!(catalog.sources(&point, &[shard_id(1)]).await.unwrap()[&shard_id(1)].lineage.len(), 2);
 }
+
+// Promise backups-restore: A shard whose log has a gap is restored to either side of it, but never into it.
+#[tokio::test]
+async fn point_in_the_gap_of_another_part_is_incomplete() {
+    let store = Store::new();
+    store.full("1/2", 10, &[1], |_| {}).await;
+    let before = store.full("0/2", 15, &[0], others(&[1])).await;
+    store.increment("1/2", 20, &[1], |_| {}).await;
+    let within = store.increment("0/2", 25, &[0], others(&[1])).await;
+    let rows = super::pack::StoredObject { name: "rows".to_owned(), bytes: 1, crc32c: 0 };
+    store.increment("1/2", 30, &[1], |backup| backup.shards.values_mut().next().unwrap().rows.push(rows)).await;
+    let after = store.increment("0/2", 35, &[0], others(&[1])).await;
+    store.increment("1/2", 40, &[1], |_| {}).await;
+
+    assert!(refusal(&store, Some(&within)).await.contains("is incomplete"));
+    assert!(find(&[&store], None, Some(27)).await.is_err() && find(&[&store], None, Some(32)).await.is_ok());
+    for (id, expected) in [(before, [10, 20]), (after, [30, 40])] {
+        let point = find(&[&store], Some(&id), None).await.unwrap();
+        let sources = catalog(&[&store]).await.sources(&point, &[shard_id(1)]).await.unwrap();
+        assert_eq!(sources[&shard_id(1)].lineage.iter().map(|backup| backup.until_us).collect::<Vec<_>>(), expected);
+    }
+}

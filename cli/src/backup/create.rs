@@ -4,6 +4,8 @@
 //! copied while the rows are still arriving, since nodes may purge it before the rows are done. An incremental backup
 //! copies only the log up to a later backup point, and the whole log of a shard that was added meanwhile. Each backup
 //! lists the content erased since the previous backup.
+//!
+//! If the nodes have purged a shard's log, an incremental backup copies that shard's rows again.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -18,6 +20,7 @@ use hansard_record::{Record, RecordError, ShardRows};
 use hansard_storage::{BackupKey, ChunkHead, LogEntry};
 use tokio::sync::{Mutex, watch};
 
+use super::attachments::AttachmentCopier;
 use super::erasures;
 use super::manifest::{Manifest, Shard};
 use super::pack::{PackWriter, StoredObject, Throttle};
@@ -40,6 +43,7 @@ pub(super) struct BackupRun<'a> {
     pub(super) record: &'a Record,
     pub(super) repository: &'a Repository,
     pub(super) throttle: Throttle,
+    pub(super) attachments: Option<&'a AttachmentCopier>,
     pub(super) key: Option<BackupKey>,
     /// The shards that this backup leaves out.
     pub(super) unreachable: BTreeSet<ShardId>,
@@ -111,6 +115,42 @@ impl BackupRun<'_> {
         self.complete(manifest, shards.collect(), point, &ErasureBaseline::Until(previous)).await
     }
 
+    /// Like [`Self::increment`], but copies the rows of the shards whose logs no longer reach back to `previous`. Takes
+    /// a full backup if that applies to all shards.
+    pub(super) async fn increment_after_purge(&self, previous: &Manifest, point: &BackupPoint) -> Result<Manifest> {
+        let id = self.repository.next_id(Some(&previous.chain)).await?;
+        let (prefix, baseline) = (format!("{}/{id}", previous.chain), ErasureBaseline::Until(previous));
+        let failovers = self.record.failovers().await?;
+        let mut continued = Vec::new();
+        for (shard, index) in point.shards_after(previous) {
+            let mut copy = self.log_copy(&prefix, shard, index);
+            match self.follow(&mut copy, 0).await {
+                Err(error) if is_purged(&error) => tracing::warn!(%shard, "copying all rows of this shard again"),
+                followed => continued.push(followed.map(|()| copy)?),
+            }
+        }
+        if continued.is_empty() {
+            return self.full(previous.cluster.clone(), &baseline).await;
+        }
+        let mut shards = self.copy_all_rows(&prefix, continued).await?;
+        let point = self.point().await?;
+        if self.record.failovers().await? != failovers || self.predates_failover(previous).await? {
+            bail!(FAILED_OVER);
+        }
+        self.add_new_shards(&prefix, &point, &mut shards);
+        let manifest = point.manifest((&previous.chain, &id), Some(previous), previous.cluster.clone())?;
+        self.complete(manifest, shards, &point, &baseline).await
+    }
+
+    /// Starts copies of the shards that were added after the rows were copied.
+    fn add_new_shards(&self, prefix: &str, point: &BackupPoint, shards: &mut Vec<ShardCopy>) {
+        for shard in point.own_shards() {
+            if !shards.iter().any(|copy| copy.shard == shard) {
+                shards.push(self.log_copy(prefix, shard, None));
+            }
+        }
+    }
+
     /// Takes a full backup, when there is no chain to extend meanwhile.
     pub(super) async fn full(&self, cluster: String, baseline: &ErasureBaseline<'_>) -> Result<Manifest> {
         Ok(self.end_full(self.begin_full().await?, cluster, baseline).await?.0)
@@ -120,7 +160,7 @@ impl BackupRun<'_> {
     pub(super) async fn begin_full(&self) -> Result<FullCopy> {
         let id = self.repository.next_id(None).await?;
         let failovers = self.record.failovers().await?;
-        Ok(FullCopy { shards: self.copy_all_rows(&id).await?, id, failovers })
+        Ok(FullCopy { shards: self.copy_all_rows(&format!("{id}/{id}"), Vec::new()).await?, id, failovers })
     }
 
     /// Completes a full backup, and also returns its backup point.
@@ -139,11 +179,7 @@ impl BackupRun<'_> {
         if self.record.failovers().await? != failovers {
             bail!(FAILED_OVER);
         }
-        for shard in point.own_shards() {
-            if !shards.iter().any(|copy| copy.shard == shard) {
-                shards.push(self.log_copy(&format!("{id}/{id}"), shard, None));
-            }
-        }
+        self.add_new_shards(&format!("{id}/{id}"), &point, &mut shards);
         let manifest = point.manifest((&id, &id), None, cluster)?;
         Ok((self.complete(manifest, shards, &point, baseline).await?, point))
     }
@@ -167,11 +203,11 @@ impl BackupRun<'_> {
         Ok(manifest)
     }
 
-    /// Copies the rows of this process's shards, and their Raft logs up to now.
-    async fn copy_all_rows(&self, id: &str) -> Result<Vec<ShardCopy>> {
-        let (all, (ended, mut is_ended)) = (Mutex::new(Vec::<ShardCopy>::new()), watch::channel(false));
+    /// Copies the rows of this process's shards apart from those in `continued`, and all their Raft logs up to now.
+    async fn copy_all_rows(&self, prefix: &str, continued: Vec<ShardCopy>) -> Result<Vec<ShardCopy>> {
+        let (all, (ended, mut is_ended)) = (Mutex::new(continued), watch::channel(false));
         let rows = async {
-            let done = self.copy_missing_rows(id, &all).await;
+            let done = self.copy_missing_rows(prefix, &all).await;
             ended.send_replace(true);
             done
         };
@@ -179,7 +215,7 @@ impl BackupRun<'_> {
         let logs = async {
             while tokio::time::timeout(LOG_POLL_INTERVAL, is_ended.wait_for(|ended| *ended)).await.is_err() {
                 for copy in all.lock().await.iter_mut() {
-                    self.follow_or_restart(id, copy).await?;
+                    self.follow_or_restart(prefix, copy).await?;
                 }
             }
             anyhow::Ok(())
@@ -188,13 +224,13 @@ impl BackupRun<'_> {
         rows.and(logs)?;
         let mut copied = all.into_inner();
         for copy in &mut copied {
-            self.follow_or_restart(id, copy).await?;
+            self.follow_or_restart(prefix, copy).await?;
         }
         Ok(copied)
     }
 
     /// Copies rows until `copied` has all of this process's shards, including those that are added meanwhile.
-    async fn copy_missing_rows(&self, id: &str, copied: &Mutex<Vec<ShardCopy>>) -> Result<()> {
+    async fn copy_missing_rows(&self, prefix: &str, copied: &Mutex<Vec<ShardCopy>>) -> Result<()> {
         loop {
             let rooms = self.record.room_shard_list().await?;
             let done: Vec<ShardId> = copied.lock().await.iter().map(|copy| copy.shard).collect();
@@ -205,7 +241,7 @@ impl BackupRun<'_> {
             }
             self.repository.check_confinement(rooms.iter().filter(|room| missing.contains(&room.id))).await?;
             let each = stream::iter(missing).map(|shard| async move {
-                let copy = self.rows(id, shard, 0).await?;
+                let copy = self.rows(prefix, shard, 0).await?;
                 copied.lock().await.push(copy);
                 anyhow::Ok(())
             });
@@ -219,10 +255,10 @@ impl BackupRun<'_> {
         ShardCopy { shard, rows: Vec::new(), from_start: index.is_none(), index: index.unwrap_or(0), log }
     }
 
-    async fn follow_or_restart(&self, id: &str, copy: &mut ShardCopy) -> Result<()> {
+    async fn follow_or_restart(&self, prefix: &str, copy: &mut ShardCopy) -> Result<()> {
         for restarts in 1..MAX_ATTEMPTS {
             match self.follow(copy, 0).await {
-                Err(error) if is_purged(&error) => *copy = self.rows(id, copy.shard, restarts).await?,
+                Err(error) if is_purged(&error) => *copy = self.rows(prefix, copy.shard, restarts).await?,
                 done => return done,
             }
         }
@@ -235,10 +271,10 @@ impl BackupRun<'_> {
 
     /// Copies a shard's rows, and the log entries written meanwhile. `restarts` is the number of earlier copies that
     /// had to be discarded.
-    async fn rows(&self, id: &str, shard: ShardId, restarts: usize) -> Result<ShardCopy> {
+    async fn rows(&self, prefix: &str, shard: ShardId, restarts: usize) -> Result<ShardCopy> {
         let mut tries = 0;
         loop {
-            match self.try_copy_rows(id, shard, (restarts, tries)).await {
+            match self.try_copy_rows(prefix, shard, (restarts, tries)).await {
                 Err(error) if (is_transient(&error) || is_purged(&error)) && tries + 1 < MAX_ATTEMPTS => {
                     tracing::info!(%shard, error = format!("{error:#}"), "retrying the shard copy from another replica");
                     tries += 1;
@@ -248,8 +284,13 @@ impl BackupRun<'_> {
         }
     }
 
-    async fn try_copy_rows(&self, id: &str, shard: ShardId, (restarts, tries): (usize, usize)) -> Result<ShardCopy> {
-        let writer = |what: &str| self.writer(format!("{id}/{id}/{shard}-{what}-{restarts}{tries}"));
+    async fn try_copy_rows(
+        &self,
+        prefix: &str,
+        shard: ShardId,
+        (restarts, tries): (usize, usize),
+    ) -> Result<ShardCopy> {
+        let writer = |what: &str| self.writer(format!("{prefix}/{shard}-{what}-{restarts}{tries}"));
         let mut rows = self.record.rows(shard, tries).await?;
         let first = rows.next().await?.with_context(|| format!("shard {shard} has no rows"))?;
         let mark =
@@ -341,7 +382,17 @@ impl BackupRun<'_> {
         let from = self.baseline_size(baseline, shard, position.size).await?;
         let (gone, unsaid) = erasures::between(self.record, shard, from, position.size).await?;
         let faces = erasures::avatars_between(self.record, shard, from, position.size).await?;
-        Ok((shard.to_string(), Shard { gone, unsaid, faces, from_start, rows, log, ..position }))
+        let mut files = match baseline {
+            ErasureBaseline::Until(newest) => newest.shard(shard).ok().and_then(|copy| copy.files),
+            _ => None,
+        };
+        if let Some(copier) = self.attachments.filter(|_| shard != ShardId::META) {
+            files = Some(
+                Box::pin(copier.copy(self.record, shard, files.unwrap_or_default(), position.size, &self.throttle))
+                    .await,
+            );
+        }
+        Ok((shard.to_string(), Shard { files, gone, unsaid, faces, from_start, rows, log, ..position }))
     }
 
     /// Returns the audit log size up to which earlier backups list erasures.

@@ -53,13 +53,22 @@ async fn register_in(record: &Record, worker: &str, shard: ShardId, is_withheld:
 }
 
 /// Advances the cursors of the shards that a backup has copied.
-pub(super) async fn advance(record: &Record, worker: &str, taken: &Manifest) -> Result<()> {
+/// With `with_files`, a cursor also waits for the attachments, so that the alert covers them.
+pub(super) async fn advance(record: &Record, worker: &str, taken: &Manifest, with_files: bool) -> Result<()> {
     let is_unreachable = |shard| taken.position(shard).is_ok_and(|position| position.unreachable);
     for shard in taken.shard_ids()? {
         if is_unreachable(record.cursor_shard(shard).await?) {
             continue;
         }
-        match record.move_cursor(worker, shard, taken.shard(shard)?.size).await {
+        let copy = taken.shard(shard)?;
+        match record
+            .move_cursor(
+                worker,
+                shard,
+                copy.files.filter(|_| with_files).map_or(copy.size, |files| files.complete_size()),
+            )
+            .await
+        {
             // The cluster's feature level has no cursors yet.
             Err(RecordError::Refused { .. }) => return Ok(()),
             moved => moved?,

@@ -5,11 +5,12 @@ use std::time::Duration;
 
 use anyhow::Result;
 use hansard_domain::ShardId;
-use hansard_domain::level::ADDED_SHARDS;
+use hansard_domain::level::{ADDED_SHARDS, LOST_SHARDS};
 use hansard_domain::part::Part;
 use hansard_record::Record;
 use tokio::sync::watch;
 
+use super::attachments::AttachmentCopier;
 use super::catalog::shard_list;
 use super::chain_end::ChainEnd;
 use super::create::{BackupRun, ErasureBaseline, is_purged};
@@ -23,6 +24,7 @@ use crate::exit::Failure;
 pub(super) struct BackupJob<'a> {
     pub(super) record: &'a Record,
     pub(super) repository: &'a Repository,
+    pub(super) attachments: Option<AttachmentCopier>,
     /// The limit on the read rate in MiB per second. It applies separately to full and incremental backups, so that
     /// neither waits for the other.
     pub(super) pace: Option<u64>,
@@ -92,8 +94,12 @@ impl BackupJob<'_> {
                 self.replace_chain(&run, taken).await
             }
             Err(error) if is_purged(&error) => {
-                tracing::info!(%error, "falling back to a full backup");
-                run.full(cluster, &baseline).await
+                tracing::warn!(%error, "the backup chain has a gap; back up more often, or raise the nodes' log_bytes");
+                // Earlier releases expect rows only in a full backup.
+                match is_due || point.positions.level < LOST_SHARDS {
+                    true => run.full(cluster, &baseline).await,
+                    false => Box::pin(run.increment_after_purge(&newest, &point)).await,
+                }
             }
             Err(error) if is_due => {
                 tracing::warn!(error = format!("{error:#}"), "incremental backup failed; will retry");
@@ -218,7 +224,7 @@ impl BackupJob<'_> {
             let unreachable = shard_list(&unreachable);
             tracing::error!(id = taken.id, until = taken.until, unreachable, "backup has only the reachable shards");
         }
-        if let Err(error) = cursors::advance(self.record, worker, taken).await {
+        if let Err(error) = cursors::advance(self.record, worker, taken, self.attachments.is_some()).await {
             let error = format!("{error:#}");
             tracing::warn!(error, "cannot report backup progress; will retry after the next backup");
         }
@@ -231,6 +237,7 @@ impl BackupJob<'_> {
             record: self.record,
             repository: self.repository,
             throttle: Throttle::new(self.pace),
+            attachments: self.attachments.as_ref(),
             key,
             unreachable,
         })

@@ -17,12 +17,15 @@ pub(super) fn part_in(name: &str) -> Option<Part> {
 
 /// Returns the location of a part's chains in a store.
 pub(super) fn location(store: &Location, part: Part) -> Location {
+    if part == Part::ONLY { store.clone() } else { subfolder(store, &folder(part)) }
+}
+
+pub(super) fn subfolder(store: &Location, name: &str) -> Location {
     let mut location = store.clone();
     match &mut location {
-        _ if part == Part::ONLY => {}
-        Location::Directory(path) => path.push(folder(part)),
-        Location::Bucket { prefix, .. } if prefix.is_empty() => *prefix = folder(part),
-        Location::Bucket { prefix, .. } => *prefix = format!("{}/{}", prefix.trim_end_matches('/'), folder(part)),
+        Location::Directory(path) => path.push(name),
+        Location::Bucket { prefix, .. } if prefix.is_empty() => name.clone_into(prefix),
+        Location::Bucket { prefix, .. } => *prefix = format!("{}/{name}", prefix.trim_end_matches('/')),
     }
     location
 }

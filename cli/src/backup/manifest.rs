@@ -80,12 +80,32 @@ pub(super) struct Shard {
     /// The users whose avatars were erased, each with the legal ground.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub(super) faces: BTreeMap<String, String>,
-    /// The objects with the shard's rows, in a full backup only. The rows must be brought up to date with `log`.
+    /// Which attachments the store has, if any backup has copied them.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(super) files: Option<CopiedFiles>,
+    /// The objects with the shard's rows, in a full backup or after a gap in its log. The rows must
+    /// be brought up to date with `log`.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub(super) rows: Vec<StoredObject>,
     /// The objects with the Raft log entries written since the rows or the previous backup.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub(super) log: Vec<StoredObject>,
+}
+
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub(super) struct CopiedFiles {
+    /// The audit log size up to which attachments were copied.
+    pub(super) size: u64,
+    /// The index of the first entry with a file that the file store lacked.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(super) first_missing: Option<u64>,
+}
+
+impl CopiedFiles {
+    /// The audit log size up to which no attachment is missing.
+    pub(super) fn complete_size(self) -> u64 {
+        self.first_missing.unwrap_or(self.size)
+    }
 }
 
 /// Messages of one room that were erased or expired by a single audit log entry.
@@ -114,6 +134,12 @@ pub(super) struct ErasedHeldTexts {
 }
 
 impl Shard {
+    /// Whether the log at this position has reached `position`. The term tells apart the logs before and after a forced
+    /// failover, which reuse indexes.
+    pub(super) fn reaches(&self, position: &Self) -> bool {
+        self.term >= position.term && self.index >= position.index
+    }
+
     /// Returns the shard's name for messages.
     pub(super) fn name(&self) -> String {
         let name = self.ordinal.map_or_else(|| "?".to_owned(), |ordinal| ordinal.to_string());
@@ -122,9 +148,9 @@ impl Shard {
 
     /// Returns only the position, for use in a later backup. `until_us` is the point of this entry's backup.
     pub(super) fn older_position(&self, until_us: i64) -> Self {
-        let Self { term, index, size, ordinal, .. } = *self;
+        let Self { term, index, size, ordinal, files, .. } = *self;
         let (root, confined, until_us) = (self.root.clone(), self.confined.clone(), self.until_us.or(Some(until_us)));
-        Self { term, index, size, root, ordinal, confined, until_us, ..Self::default() }
+        Self { term, index, size, root, ordinal, confined, until_us, files, ..Self::default() }
     }
 
     pub(super) fn allows_site(&self, site: &str) -> bool {

@@ -1,17 +1,20 @@
 //! `hansard backup`: takes, lists and verifies backups, and restores a backup as a new cluster.
 
+mod attachments;
 mod catalog;
 #[cfg(test)]
 mod catalog_tests;
 mod chain_end;
 mod create;
 mod cursors;
+mod deletion;
 mod erasures;
 mod gaps;
 mod job;
 mod keys;
 mod layout;
 mod list;
+mod log_gaps;
 mod manifest;
 mod operators;
 mod pack;
@@ -23,8 +26,10 @@ mod recover_office;
 mod repository;
 mod restore;
 mod restore_shard;
+mod restored_files;
 pub(crate) mod schedule;
 mod scratch;
+mod source;
 mod store_args;
 #[cfg(test)]
 mod testing;
@@ -41,6 +46,7 @@ use hansard_node::NodeConfig;
 use hansard_node::rebuild::{RestoreOptions, RestorePlan};
 use hansard_runtime::telemetry;
 
+use self::attachments::{AttachmentCopier, Extent, FileStoreArgs};
 use self::catalog::{Catalog, shard_list};
 use self::gaps::GiveUpArgs;
 use self::job::BackupJob;
@@ -113,6 +119,8 @@ pub(crate) enum BackupCommand {
 pub(crate) struct CreateArgs {
     #[command(flatten)]
     place: StoreArgs,
+    #[command(flatten)]
+    files: FileStoreArgs,
     /// Take a full backup instead of an incremental one.
     #[arg(long)]
     full: bool,
@@ -138,6 +146,8 @@ pub(crate) struct RestoreArgs {
     /// later backups went to another store, for example after an earlier restore. Can be repeated.
     #[arg(long, value_name = "PLACE")]
     erased_in: Vec<String>,
+    #[command(flatten)]
+    files: FileStoreArgs,
     #[command(flatten)]
     lost: GiveUpArgs,
     #[command(flatten)]
@@ -195,10 +205,12 @@ async fn create(args: CreateArgs) -> Result<Exit> {
     let (record, telemetry) = args.common.connect()?;
     let record = record.for_any_kind();
     let _telemetry = telemetry::init(&telemetry, "hansard-worker", "backup")?;
-    let repository = args.place.open()?;
+    let repository = args.place.open().await?;
+    let extent = if args.full { Extent::All } else { Extent::New };
     let job = BackupJob {
         record: &record,
         repository: &repository,
+        attachments: AttachmentCopier::open(&args.files, &repository.store, extent)?,
         pace: args.pace,
         every: INCREMENT_EVERY,
         full_every: FULL_EVERY,
@@ -215,7 +227,11 @@ async fn create(args: CreateArgs) -> Result<Exit> {
         );
         return Ok(Exit::Unreachable);
     }
-    if repository.part == Part::ONLY && taken.others.is_empty() {
+    let lacks_files = job.attachments.is_some()
+        && taken.shards.values().any(|copy| copy.files.is_some_and(|files| files.complete_size() < copy.size));
+    if lacks_files {
+        eprintln!("error: {id} has the messages, but lacks attachments; check the file store, and run this again");
+    } else if repository.part == Part::ONLY && taken.others.is_empty() {
         print::line(&format!("{id} contains all changes acknowledged up to {until}"))?;
     } else {
         print::line(&format!(
@@ -225,12 +241,13 @@ async fn create(args: CreateArgs) -> Result<Exit> {
     if let Some(keep) = args.keep {
         job.prune(keep, taken).await.0.context("the backup succeeded, but expired backups could not be deleted")?;
     }
-    Ok(Exit::Ok)
+    Ok(if lacks_files { Exit::Unreachable } else { Exit::Ok })
 }
 
 async fn restore(args: RestoreArgs) -> Result<Exit> {
     let by = args.by.names()?;
     let config = args.node.config()?;
+    let files = args.files.create()?;
     let file = args.plan.as_deref().map(PlanFile::read).transpose()?;
     let plan = file.as_ref().map(PlanFile::plan).transpose()?;
     let given_up = plan.as_ref().map_or_else(|| args.lost.given_up(), |plan| plan.given_up.clone());
@@ -266,7 +283,7 @@ async fn restore(args: RestoreArgs) -> Result<Exit> {
         lacks_decisions: true,
     };
     let (entries, cluster) =
-        restore::restore(&catalog, &later, &point, &config, plan.clone(), given_up, options).await?;
+        restore::restore(&catalog, &later, &point, (&config, files.as_ref()), plan.clone(), given_up, options).await?;
     print::line(&format!("restored {entries} audit log entries, up to {}", format_time(until_us)))?;
     match plan.filter(|plan| plan.nodes.len() > 1) {
         Some(plan) => print_remaining_nodes(&plan, &config)?,

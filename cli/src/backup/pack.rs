@@ -98,7 +98,7 @@ impl Throttle {
         usize::try_from(mib / 2).unwrap_or(max).clamp(1, max)
     }
 
-    async fn acquire(&self, bytes: usize) {
+    pub(super) async fn acquire(&self, bytes: usize) {
         let Some(rate) = self.bytes_per_second else { return };
         let at = {
             let mut due = self.due.lock().await;

@@ -61,7 +61,8 @@ impl Repository {
         let (mut count, expiry_s) = (0, now_s.saturating_sub_unsigned(keep.as_secs()));
         for other in self.all_parts().await? {
             if other.part.count() != self.part.count() && !other.newest_first().await?.is_empty() {
-                let found = other.objects.list("").await?;
+                other.delete_staging_files(now_s).await?;
+                let found = other.chain_objects().await?;
                 let mut expired = chains(found.clone());
                 expired.retain(|_, backups| backups.values().all(|backup| backup.written_s < expiry_s));
                 count += other.delete(&found, &expired.into_keys().collect()).await;

@@ -23,9 +23,6 @@ const ID_TIME_FORMAT: &str = "%Y%m%dT%H%M%S%.3fZ";
 /// A backup that still has no manifest after this time is considered abandoned.
 const ABANDONED_AFTER: Duration = Duration::from_secs(86_400);
 
-/// The number of objects deleted concurrently. A day of backups has tens of thousands.
-const DELETE_CONCURRENCY: usize = 32;
-
 /// The chains of one part.
 pub(crate) struct Repository {
     pub(super) objects: Objects,
@@ -99,7 +96,16 @@ impl Repository {
 
     /// Lists all backups. With a backup per minute there are hundreds of thousands of objects, and this takes minutes.
     pub(super) async fn chains(&self) -> Result<Chains> {
-        Ok(chains(self.objects.list("").await?))
+        Ok(chains(self.chain_objects().await?))
+    }
+
+    /// Lists the objects of all chains, without the attachments.
+    pub(super) async fn chain_objects(&self) -> Result<Vec<ObjectInfo>> {
+        let mut found = Vec::new();
+        for chain in self.newest_first().await?.iter().rev() {
+            found.extend(self.objects.list(chain).await?);
+        }
+        Ok(found)
     }
 
     /// Lists only the chain ids, in descending order.
@@ -261,34 +267,16 @@ impl Repository {
     /// Returns the number of backups deleted. `trusted_now_us` is the trusted cluster time, a lower bound on the
     /// current time. Also prunes the backups with another number of parts, so the current parts need a complete point.
     pub(super) async fn prune(&self, keep: Duration, trusted_now_us: i64) -> Result<usize> {
-        let found = self.objects.list("").await?;
+        let found = self.chain_objects().await?;
         // A fast local clock must not cause deletions. That clock also dates the files of a directory store, so the
         // trusted cluster time is needed as well.
         let newest_s = found.iter().map(|object| object.written_s).max().unwrap_or_default();
         let now_s = Utc::now().timestamp().min(newest_s).min(trusted_now_us / 1_000_000);
         // The earlier backups go first, because restoring them needs the erasures that these backups list.
         let earlier = self.prune_other_layouts(keep, now_s).await?;
+        self.delete_staging_files(now_s).await?;
         let expired = expired_prefixes(&chains(found.clone()), now_s, keep);
         Ok(earlier + self.delete(&found, &expired).await)
-    }
-
-    /// Deletes the objects among `found` that are in the `expired` directories. Returns the number of backups.
-    pub(super) async fn delete(&self, found: &[ObjectInfo], expired: &BTreeSet<String>) -> usize {
-        let belongs = |name: &str| name.match_indices('/').any(|(end, _)| expired.contains(&name[..end]));
-        // Delete manifests first, so that a partly deleted backup is never taken for a complete one.
-        let (manifests, others): (Vec<_>, Vec<_>) = found
-            .iter()
-            .filter(|object| belongs(&object.name))
-            .partition(|object| object.name.ends_with(Manifest::NAME));
-        let count = manifests.len();
-        for objects in [manifests, others] {
-            let deleted = stream::iter(objects).map(|object| self.objects.delete(&object.name));
-            if let Err(error) = deleted.buffer_unordered(DELETE_CONCURRENCY).try_collect::<()>().await {
-                tracing::warn!(%error, "cannot delete an expired backup; an object lock may protect it");
-                break;
-            }
-        }
-        count
     }
 }
 

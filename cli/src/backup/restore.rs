@@ -10,17 +10,21 @@ use data_encoding::HEXLOWER;
 use futures_util::{StreamExt, stream};
 use hansard_domain::meta::MetaView;
 use hansard_domain::{ClusterId, ShardId};
+use hansard_files::Stores;
 use hansard_node::NodeConfig;
 use hansard_node::rebuild::{Erasure, GivenUp, Rebuild, RebuildError, RestoreOptions, RestorePlan};
 use hansard_runtime::OsEntropy;
 use hansard_storage::Keyring;
 use tokio::task::{JoinSet, block_in_place};
 
-use super::catalog::{Catalog, RestorePoint, Source};
+use super::catalog::{Catalog, RestorePoint};
 use super::keys;
 use super::pack::{StoredObject, open};
 use super::repository::Repository;
+use super::restored_files::{self, FileCounts};
+use super::source::Source;
 use crate::exit::Failure;
+use crate::output::print;
 use crate::output::progress::with_progress;
 
 /// The number of shards restored concurrently. Each needs a thread to apply its log.
@@ -45,7 +49,7 @@ pub(super) async fn restore(
     catalog: &Catalog,
     later: &[Catalog],
     point: &RestorePoint,
-    config: &NodeConfig,
+    (config, files): (&NodeConfig, Option<&Stores>),
     plan: Option<RestorePlan>,
     given_up: GivenUp,
     mut options: RestoreOptions,
@@ -55,6 +59,17 @@ pub(super) async fn restore(
         Ok(rebuild.own_shards(view).map_err(refusal)?.into_iter().filter(|shard| !empty.contains(shard)).collect())
     };
     let (rebuild, entries, shards) = load(catalog, point, config, plan, given_up.clone(), &choose).await?;
+    if let Some(stores) = files {
+        match Box::pin(restored_files::process(&rebuild, (catalog, point), &shards, files)).await {
+            Ok(counts) => report_restored(counts, stores)?,
+            Err(error) => {
+                discard(rebuild);
+                return Err(error.context("nothing was restored; without --files, only the messages are restored"));
+            }
+        }
+    } else if point.manifest.shards.values().any(|copy| copy.files.is_some()) {
+        eprintln!("note: this backup also has attachments; if the file store is lost, restore with --files");
+    }
     let catalogs: Vec<&Catalog> = std::iter::once(catalog).chain(later).collect();
     let released = erasures_of_released(&rebuild, &shards, &catalogs, config, &options.erasures).await;
     options.erasures.extend(released);
@@ -62,18 +77,27 @@ pub(super) async fn restore(
     Ok((entries, block_in_place(|| rebuild.finish(&options, &OsEntropy))?))
 }
 
-/// Restores `meta` and the chosen room shards, and deletes them again. Returns the number of audit log entries, and
-/// those room shards.
+fn report_restored(counts: FileCounts, stores: &Stores) -> Result<()> {
+    if let missing @ 1.. = counts.lost + counts.excluded {
+        eprintln!("warning: the backup lacks {missing} attachments; take them from another copy of the file store");
+    }
+    let places: Vec<&str> = stores.all().iter().map(|store| store.location()).collect();
+    print::line(&format!("restored {} attachments to {}", counts.intact, places.join(", ")))
+}
+
+/// Restores `meta` and the chosen room shards, and deletes them again. Returns the number of audit log entries,
+/// those room shards, and the state of their attachments.
 pub(super) async fn verify(
     catalog: &Catalog,
     point: &RestorePoint,
     config: &NodeConfig,
     choose: &dyn Fn(&MetaView) -> Vec<ShardId>,
-) -> Result<(u64, Vec<ShardId>)> {
+) -> Result<(u64, Vec<ShardId>, FileCounts)> {
     let (rebuild, entries, shards) =
         load(catalog, point, config, None, GivenUp::default(), &|_, view| Ok(choose(view))).await?;
+    let files = Box::pin(restored_files::process(&rebuild, (catalog, point), &shards, None)).await;
     block_in_place(|| rebuild.abandon())?;
-    Ok((entries, shards))
+    Ok((entries, shards, files?))
 }
 
 /// Rebuilds `meta` and one room shard.

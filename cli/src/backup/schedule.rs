@@ -8,6 +8,7 @@ use hansard_node::rebuild::BACKUPS;
 use hansard_record::RecordError;
 use hansard_runtime::telemetry;
 
+use super::attachments::{AttachmentCopier, Extent, FileStoreArgs};
 use super::cursors;
 use super::job::BackupJob;
 use super::manifest::Manifest;
@@ -21,6 +22,8 @@ use crate::settings::worker::WorkerArgs;
 pub(crate) struct ScheduleArgs {
     #[command(flatten)]
     place: StoreArgs,
+    #[command(flatten)]
+    files: FileStoreArgs,
     /// A name that distinguishes this schedule from others on the same cluster. Its parts share the name. Metrics and
     /// alerts show it as `backup-NAME` [default: the bucket name, or none for a directory].
     #[arg(long, value_name = "NAME", value_parser = schedule_name)]
@@ -74,10 +77,11 @@ pub(crate) async fn run(args: ScheduleArgs) -> Result<Exit> {
             .is_ok()
     };
     let mut is_registered = register().await;
-    let repository = args.place.open()?;
+    let repository = args.place.open().await?;
     let job = BackupJob {
         record: &record,
         repository: &repository,
+        attachments: AttachmentCopier::open(&args.files, &repository.store, Extent::Limited)?,
         pace: args.pace,
         every: args.every,
         full_every: args.full_every,

@@ -3,6 +3,8 @@
 use anyhow::Result;
 use clap::Args;
 use hansard_domain::part::Part;
+use hansard_objects::Location;
+use hansard_runtime::{Entropy, OsEntropy};
 
 use super::manifest::moment;
 use super::repository::Repository;
@@ -21,8 +23,13 @@ pub(crate) struct StoreArgs {
 }
 
 impl StoreArgs {
-    pub(super) fn open(&self) -> Result<Repository> {
-        Repository::open(&self.store)?.of_part(self.part)
+    pub(super) async fn open(&self) -> Result<Repository> {
+        let repository = Repository::open(&self.store)?.of_part(self.part)?;
+        // Some file systems cannot create a file atomically.
+        if matches!(repository.store, Location::Directory(_)) {
+            repository.objects.check_conditions(&format!("test-{:032x}", u128::from_be_bytes(OsEntropy.id()))).await?;
+        }
+        Ok(repository)
     }
 }
 

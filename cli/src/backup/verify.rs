@@ -13,6 +13,7 @@ use hansard_storage::{KeyFile, KeySource};
 
 use super::catalog::{Catalog, RestorePoint, shard_list};
 use super::manifest::{Manifest, Shard};
+use super::restored_files::FileCounts;
 use super::store_args::StoresArgs;
 use super::{pack, restore, scratch};
 use crate::exit::{Exit, Failure};
@@ -91,9 +92,22 @@ pub(super) async fn run(args: VerifyArgs) -> Result<Exit> {
     let verified = restore::verify(&catalog, &point, &config, &|view| args.shards_in(view)).await;
     // The directory is empty now, unless another verification is using it.
     let _ = std::fs::remove_dir(&folder);
-    let (entries, shards) = verified?;
+    let (entries, shards, FileCounts { intact, lost, excluded }) = verified?;
     let (id, until, scope) = (&target.id, &target.until, scope(target, &shards));
+    if lost > 0 {
+        let advice = "delete the folders of the damaged files, and run `hansard backup create --full` with --files";
+        return Err(Failure::refused(format!(
+            "{id} has all messages, but {lost} attachments are missing or damaged; {advice}"
+        ))
+        .into());
+    }
     print::line(&format!("{id} is valid{scope}: verified {entries} audit log entries, up to {until}"))?;
+    if intact > 0 {
+        print::line(&format!("verified {intact} attachments"))?;
+    }
+    if excluded > 0 {
+        eprintln!("warning: this backup does not contain {excluded} attachments; take backups with --files");
+    }
     Ok(Exit::Ok)
 }
 

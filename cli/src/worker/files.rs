@@ -75,9 +75,8 @@ impl FileKeeper {
         let content = || entry.content().and_then(|content| Content::decode(&content).ok()).unwrap_or_default();
         let store = || self.stores.of(&record.confinement(shard)).map_err(|error| RecordError::Work(error.to_string()));
         if matches!(header.kind, Kind::Erased | Kind::Expired) {
-            for erased_seq in content::seqs(content().gone.as_deref().unwrap_or_default()).unwrap_or_default() {
-                store()?.erase(room.as_bytes(), erased_seq).await.map_err(failed)?;
-            }
+            let seqs = content::seqs(content().gone.as_deref().unwrap_or_default()).unwrap_or_default();
+            store()?.erase_all(room.as_bytes(), seqs).await.map_err(failed)?;
         }
         let files = if header.kind.is_message() { content().attached() } else { Vec::new() };
         if files.is_empty() {

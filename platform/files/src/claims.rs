@@ -15,6 +15,7 @@ const POSTED: &str = "said";
 const UPLOADS: &str = "uploads";
 const HELD: &str = "unsaid";
 const CLAIM_READ_CONCURRENCY: usize = 16;
+const MAX_SINGLE_ERASURES: usize = 16;
 /// The claim on a file that is being deleted, in place of a message.
 const DELETION_CLAIM: &[u8] = b"nobody";
 
@@ -96,8 +97,7 @@ impl Files {
         files: impl Iterator<Item = [u8; 16]>,
     ) -> Result<(), FilesError> {
         let files: Vec<[u8; 16]> = files.collect();
-        let list: Vec<String> = files.iter().map(|file| hex(file)).collect();
-        self.objects.replace(&message(room, seq), Bytes::from(list.join("\n"))).await?;
+        self.index(room, seq, &files).await?;
         for file in files {
             let pending = Abandoned { uploader: *sender, file };
             if was_held {
@@ -107,6 +107,25 @@ impl Files {
                 self.objects.delete(&pending.marker_name(HELD)).await?;
             }
             self.objects.delete(&pending.marker_name(UPLOADS)).await?;
+        }
+        Ok(())
+    }
+
+    /// Records which files [`Files::erase`] deletes with a message.
+    pub async fn index(&self, room: &[u8; 16], seq: u64, files: &[[u8; 16]]) -> Result<(), FilesError> {
+        let list: Vec<String> = files.iter().map(|file| hex(file)).collect();
+        Ok(self.objects.replace(&message(room, seq), Bytes::from(list.join("\n"))).await?)
+    }
+
+    /// Like [`Files::erase`], for several messages of a room. Few messages have files, so one listing replaces most of
+    /// the requests.
+    pub async fn erase_all(&self, room: &[u8; 16], mut seqs: Vec<u64>) -> Result<(), FilesError> {
+        if seqs.len() > MAX_SINGLE_ERASURES {
+            let listed = self.objects.list(&format!("messages/{}", hex(room))).await?;
+            seqs.retain(|seq| listed.binary_search_by_key(&&message(room, *seq), |object| &object.name).is_ok());
+        }
+        for seq in seqs {
+            self.erase(room, seq).await?;
         }
         Ok(())
     }

@@ -16,6 +16,7 @@
 //! All state is in the object store, so any process can resume work that another process began.
 
 mod claims;
+mod copy;
 mod encryption;
 mod error;
 mod icon;
@@ -60,10 +61,11 @@ impl Files {
     /// Fails if the location or the credentials are invalid, or the directory is unusable.
     pub fn open(location: &str) -> Result<Self, ObjectsError> {
         let location: Location = location.parse()?;
-        Ok(Self {
-            objects: Objects::open(&location, Credentials::from_environment)?,
-            conditions_checked: Arc::default(),
-        })
+        Objects::open(&location, Credentials::from_environment).map(Self::new)
+    }
+
+    pub fn new(objects: Objects) -> Self {
+        Self { objects, conditions_checked: Arc::default() }
     }
 
     /// Checks that the store honours `If-None-Match: *`, which ensures that only one message can claim a file. Some

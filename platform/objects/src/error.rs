@@ -47,6 +47,13 @@ impl ObjectsError {
                     format!("{why}; if the store does not support these checksums, add &checksums=false to its URL");
                 Self::Refused { location, name, why }
             }
+            _ if why.contains("Unable to rename file")
+                && (why.contains("not permitted") || why.contains("not supported")) =>
+            {
+                let why =
+                    format!("{why}; the file system must support hard links, so use NFS instead of SMB, or a bucket");
+                Self::Refused { location, name, why }
+            }
             _ => Self::Failed { location, name, why, timed_out },
         }
     }

@@ -15,6 +15,7 @@ mod failures;
 mod http;
 mod idle_timeout;
 mod location;
+mod staging;
 
 use std::ops::Range;
 use std::os::unix::fs::DirBuilderExt;
@@ -32,6 +33,7 @@ pub use credentials::Credentials;
 pub use error::ObjectsError;
 use failures::FailureCounter;
 pub use location::Location;
+pub use staging::remove_staging_files;
 
 /// The timeout for one call including its retries, and for each page of a listing.
 const CALL_TIMEOUT: Duration = Duration::from_secs(180);

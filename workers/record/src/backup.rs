@@ -9,6 +9,7 @@ use futures_util::StreamExt;
 use futures_util::future::join_all;
 use futures_util::stream::FuturesUnordered;
 use hansard_domain::ShardId;
+use hansard_domain::limits::REPLICAS;
 use hansard_proto::cluster::v1 as wire;
 use hansard_proto::cluster::v1::backup_service_client::BackupServiceClient;
 use hansard_proto::convert::bytes;
@@ -360,6 +361,8 @@ impl ShardLog {
     pub async fn next(&mut self) -> Result<Option<Vec<Bytes>>, RecordError> {
         loop {
             let error = match self.next_once().await {
+                // Each replica purges its own log, and a new one has no old entries.
+                Err(error @ RecordError::Purged { .. }) if self.failures + 1 < REPLICAS => error,
                 Err(error @ RecordError::Unreachable { .. }) if self.failures < MAX_RETRIES => error,
                 done => return done,
             };
