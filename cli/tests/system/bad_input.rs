@@ -168,7 +168,7 @@ async fn malformed_and_truncated_websocket_messages_are_refused() {
 #[test]
 fn refusals_are_counted_in_metrics() {
     let cluster = shared();
-    let output = cluster.try_run("alice", 0, &["send", "ffeeddccbbaa99887766554433221100", "anyone?"]);
+    let output = cluster.try_run("alice", 0, &["history", "ffeeddccbbaa99887766554433221100"]);
     assert!(!output.status.success());
     let counted: u64 =
         cluster.ready.routers.iter().map(|router| metric(&router.metrics, "hansard_router_refusals_total")).sum();
