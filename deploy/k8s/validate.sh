@@ -88,8 +88,9 @@ for values in "" \
     count=$((count + 1))
 done
 parts=backup.parts=2,antivirus.parts=3,search.parts=4,digest.parts=5,push.parts=6,webhooks.parts=7
-chart "$workers,$parts,workers.site=paris,antivirus.siteFiles[0]=paris=s3://paris" >"$scratch/helm-parts.yaml" || fail "the Helm chart can't be built with $parts"
+chart "$workers,$parts,backup.attachments=true,workers.site=paris,antivirus.siteFiles[0]=paris=s3://paris" >"$scratch/helm-parts.yaml" || fail "the Helm chart can't be built with $parts"
 [ "$(grep -c -e '--part=' "$scratch/helm-parts.yaml")" = 6 ] || fail "the Helm chart does not split all six workers"
+grep -q -e '--site-files=paris=s3://paris' "$scratch/helm-parts.yaml" || fail "the Helm chart backs up no attachments"
 count=$((count + 1))
 # With file attachments enabled, Helm and kustomize must install the same objects.
 "$kubectl" kustomize "$here/base" >"$scratch/base" || fail "the base can't be built"

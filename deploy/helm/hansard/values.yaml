@@ -93,6 +93,8 @@ ingressNamespace: ingress
 backup:
   store: ""
   keep: 30d
+  # Also backs up the attachments in `antivirus.files`. The backup's credentials must be able to read them.
+  attachments: false
   parts: 1
 
 # File attachments. Set `files` to enable them, for example to s3://BUCKET?region=REGION. Put AWS_ACCESS_KEY_ID and

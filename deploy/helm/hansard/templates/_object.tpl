@@ -21,6 +21,12 @@
   {{- range $spec.volumeClaimTemplates }}{{ include "hansard.claim" (list .spec $section) }}{{ end }}
 {{- else if eq $kind "CronJob" }}
   {{- include "hansard.pod" (list $root $part $spec.jobTemplate.spec.template.spec) }}
+  {{- if and (eq $name "hansard-backup") $values.backup.attachments }}
+    {{- $container := first $spec.jobTemplate.spec.template.spec.containers }}
+    {{- $args := append $container.args (print "--files=" (required "backup.attachments needs antivirus.files" $values.antivirus.files)) }}
+    {{- with $values.antivirus.siteFiles }}{{ $args = append $args (print "--site-files=" (join "," .)) }}{{ end }}
+    {{- $_ := set $container "args" $args }}
+  {{- end }}
 {{- else if eq $kind "PersistentVolumeClaim" }}
   {{- include "hansard.claim" (list $spec $values.search) }}
 {{- else if eq $kind "HorizontalPodAutoscaler" }}

@@ -205,6 +205,22 @@ groups:
           runbook_url: https://docs.example.com/hansard/runbook/HansardDiskStalled.md
           summary: The disk of {{ $labels.name }} in {{ $labels.site }} hangs or is very slow.
           description: Its shards cannot tolerate another failure. Stop no other node, and repair or replace the disk.
+      - alert: HansardDiskDamaged
+        expr: (hansard_node_disk_damaged == 1) * on (cluster, instance) group_left (name, site) hansard_build_info
+        labels: {severity: page}
+        annotations:
+          runbook_url: https://docs.example.com/hansard/runbook/HansardDiskDamaged.md
+          summary: The disk of {{ $labels.name }} in {{ $labels.site }} has damaged data.
+          description: Some data has one good copy fewer. Take a full backup, and replace the node.
+      - alert: HansardErasureOverdue
+        expr: >-
+          (hansard_node_erasure_age_seconds > hansard_node_erasure_deadline_seconds)
+          * on (cluster, instance) group_left (name, site) hansard_build_info
+        labels: {severity: ticket}
+        annotations:
+          runbook_url: https://docs.example.com/hansard/runbook/HansardErasureOverdue.md
+          summary: Erased content is still on the disk of {{ $labels.name }} after its deadline.
+          description: Check the free disk space, and whether a backup or a snapshot is running.
       - alert: HansardFsyncSlow
         expr: >-
           (histogram_quantile(0.99, sum by (cluster, instance, le) (rate(hansard_node_fsync_seconds_bucket[5m]))) > 0.1)
