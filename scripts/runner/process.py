@@ -47,7 +47,9 @@ def run(
                     on_line(line.decode(errors="replace"))
                 if status is not None or time.monotonic() > deadline:
                     break
-                if interrupted.wait(POLL_SECONDS):
+                # `Event.wait` takes a lock, on which the signal handler in this thread would deadlock.
+                time.sleep(POLL_SECONDS)
+                if interrupted.is_set():
                     raise KeyboardInterrupt
         finally:
             if process.poll() is None:
