@@ -56,6 +56,15 @@ fn more_growth_seeds_pass_and_three_replay_to_the_same_trace() {
     pass(2_000_000_003, 5);
 }
 
+/// The confined shard of this seed also has a room with webhooks.
+#[test]
+fn more_growth_seeds_fail_over_a_confined_shard() {
+    let run =
+        Command::new(env!("CARGO_BIN_EXE_hansard-sim")).args(["--seed", "5000000001", "--quiet"]).output().unwrap();
+    let stdout = String::from_utf8_lossy(&run.stdout);
+    assert!(run.status.success() && stdout.contains(" confined_failovers=1 "), "{stdout}");
+}
+
 /// In the last seed, a user opens a DM through an isolated office, with a user who was created during the partition.
 #[test]
 fn isolated_office_does_not_deny_a_new_user() {

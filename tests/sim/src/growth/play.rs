@@ -120,6 +120,13 @@ fn destroy_office(run: &mut Run<'_>, shared: &Shared) -> Result<()> {
         }))
     })?;
     wait(run, Duration::from_millis(shared.rng("destruction", 0).random_range(0..3_000)))?;
+    let view = shared.with(|notes| notes.view.clone());
+    for place in view.shards.iter().filter(|place| place.is_confined()) {
+        let lost = place.voters.iter().filter(|id| view.nodes[*id].info.site == OFFICE).count();
+        if !place.is_home(OFFICE) && 2 * lost < place.voters.len() {
+            shared.count("confined_survivors");
+        }
+    }
     note("FAULT the office is destroyed");
     stop_office(run, shared);
     shared.with(|notes| notes.is_office_destroyed = true);

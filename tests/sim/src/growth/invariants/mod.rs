@@ -193,6 +193,8 @@ fn exercised(story: Story, notes: &Notes, view: &MetaView) -> Vec<String> {
     once.extend(story.has_offices.then_some("confined_markers"));
     match story.scenario {
         Scenario::RandomFaults => {}
+        // A confined shard that keeps its quorum at its other site needs no failover.
+        Scenario::Failover if notes.counts.get("confined_survivors") > 0 => {}
         Scenario::Failover => once.push("confined_failovers"),
         Scenario::SiteOutage => once.push("opened_under_faults"),
     }
