@@ -27,7 +27,11 @@ impl StoreArgs {
         let repository = Repository::open(&self.store)?.of_part(self.part)?;
         // Some file systems cannot create a file atomically.
         if matches!(repository.store, Location::Directory(_)) {
-            repository.objects.check_conditions(&format!("test-{:032x}", u128::from_be_bytes(OsEntropy.id()))).await?;
+            let name = format!("test-{:032x}", u128::from_be_bytes(OsEntropy.id()));
+            // A schedule must outlast a store that is temporarily full or read-only.
+            if let Err(error) = repository.objects.check_conditions(&name).await {
+                tracing::warn!(%error, "cannot write to the backup store; check its permissions and free space");
+            }
         }
         Ok(repository)
     }
