@@ -4,10 +4,11 @@ use std::fs::{self, File};
 use std::io;
 use std::path::{Path, PathBuf};
 
+use crate::damage::DamageMarker;
 use crate::disk::{Disk, RealDisk, create_private_dir};
 use crate::error::OpenError;
 use crate::identity::{self, Identity};
-use crate::{encryption, incarnations, seeds};
+use crate::{encryption, incarnations, repair, seeds};
 
 /// The files and directories that hold a node's data. `IDENTITY` is moved last, so that an interrupted move can be
 /// retried.
@@ -28,7 +29,9 @@ pub fn set_aside(dir: &Path, node: u64) -> Result<Option<PathBuf>, OpenError> {
     let aside = dir.join(format!("kept-{node}"));
     let move_files = || -> io::Result<()> {
         create_private_dir(&aside)?;
-        for name in FILES {
+        for name in
+            [repair::OLD_STATE, DamageMarker::Damaged.name(), DamageMarker::Repair.name()].into_iter().chain(FILES)
+        {
             match fs::rename(dir.join(name), aside.join(name)) {
                 // An earlier attempt already moved the file, or it never existed.
                 Err(error) if error.kind() == io::ErrorKind::NotFound => {}

@@ -13,6 +13,7 @@
 
 mod aside;
 mod codec;
+mod damage;
 mod durations;
 mod encryption;
 mod entry;
@@ -27,6 +28,7 @@ mod open;
 mod options;
 mod pressure;
 mod preview;
+mod repair;
 mod scrub;
 mod seeds;
 mod shard;
@@ -45,6 +47,7 @@ use std::sync::{Mutex, MutexGuard, PoisonError};
 
 pub use aside::{put_in_place, set_aside};
 pub use codec::CodecError;
+pub use damage::{DamageMarker, is_damage};
 pub use disk::{Disk, DiskFile, RealDisk, SimDisk, disk_bytes};
 pub use durations::DurationHistogram;
 pub use encryption::{
@@ -61,6 +64,7 @@ pub use offline::{OfflineRows, OfflineStore};
 pub use options::{CheckState, FatalHook, FreshIdentity, OpenEngine, Options, Seams, WriterMode};
 pub use pressure::StorePressure;
 pub use preview::Preview;
+pub use repair::{Repair, RepairError};
 pub use scrub::Scrub;
 pub use seeds::Seeds;
 pub use shard::{Durable, ShardLog, ShardStore};

@@ -198,6 +198,12 @@ impl ShardLog {
         &self.rows.front
     }
 
+    /// Returns a handle that only counts damaged entries, instead of calling the fatal hook.
+    #[must_use]
+    pub fn for_reader(self) -> Self {
+        Self { rows: self.rows.for_reader(), ..self }
+    }
+
     /// Returns the log's bounds, including entries that are not durable yet.
     pub fn bounds(&self) -> LogBounds {
         self.front().bounds()
@@ -272,6 +278,6 @@ impl ShardLog {
     /// # Errors
     /// Fails if the disk fails or an entry is corrupt. The node must then stop.
     pub fn read(&self, from: u64, to: u64, max_bytes: usize) -> io::Result<Vec<LogEntry>> {
-        self.log.read(self.front(), from, to, max_bytes)
+        self.log.read(self.front(), from, to, max_bytes, self.rows.is_reader)
     }
 }

@@ -60,6 +60,10 @@ stats! {
     verified_bytes,
     /// Reads of the state that have failed without ending the process.
     failed_reads,
+    /// Reads of the log that have found a damaged entry without ending the process.
+    damaged_log_reads,
+    /// Bytes of keys and values read from the state, except by the verification.
+    state_bytes_read,
 }
 
 impl Stats {

@@ -326,6 +326,16 @@ impl Store {
         self.inner.stats.failed_reads.load(Ordering::Relaxed) > 0
     }
 
+    /// Reports damage that was found before the store was opened.
+    pub fn mark_damaged(&self) {
+        self.inner.tables.mark_damaged();
+    }
+
+    /// Empties the read cache, whose intact blocks would hide damaged files from a verification.
+    pub fn clear_cache(&self) {
+        self.inner.tables.engine.clear_cache();
+    }
+
     /// Returns the shards whose old entries keep the log larger than `bytes`, counted in whole segments. Purging each
     /// shard up to the returned index brings the log within that size.
     pub fn entries_exceeding(&self, bytes: u64) -> Vec<(ShardId, u64)> {

@@ -11,7 +11,7 @@ use std::sync::mpsc::channel;
 
 use common::*;
 use hansard_domain::Rows;
-use hansard_storage::{LogEntry, OpenError, Vote};
+use hansard_storage::{LogEntry, OpenError, Repair, RocksOptions, Vote};
 
 #[test]
 fn concurrent_appends_survive_reopening() {
@@ -246,4 +246,54 @@ fn deleted_state_directory_is_refused_after_log_purge() {
     let error = open_real(dir.path()).err().unwrap();
     assert!(matches!(error, OpenError::Damaged { .. }), "{error}");
     assert!(!dir.path().join("state").exists(), "a refused open creates no files");
+}
+
+// Promise damage-is-never-served: A repair keeps the votes, the log and the last copy, even if it is interrupted.
+#[test]
+fn repair_replaces_damaged_rows_only_with_a_complete_and_current_snapshot() {
+    let folder = tempfile::tempdir().unwrap();
+    let (dir, vote) = (folder.path(), Vote { term: 2, node: 7, committed: true });
+    let mut snapshots = Vec::new();
+    {
+        let store = open_real(dir).unwrap();
+        let shard = store.shard(id(1)).unwrap();
+        append(&shard, &[1, 2, 3].map(|index| LogEntry::new(1, index, b"entry")));
+        shard.log().save_vote(vote).wait().unwrap();
+        for (index, word) in [(1, "Aspen"), (2, "Birch")] {
+            shard.rows().commit(vec![put(&index.to_string(), &word.repeat(4_000))], mark(1, index)).unwrap();
+            let mut reader = shard.snapshot_with_chunk_size(1).unwrap().reader();
+            snapshots.push(Vec::from_iter(std::iter::from_fn(|| reader.next_chunk().unwrap())));
+        }
+        store.flush().unwrap();
+    }
+    for path in std::fs::read_dir(dir.join("state")).unwrap().map(|file| file.unwrap().path()) {
+        let mut bytes = std::fs::read(&path).unwrap();
+        if let Some(at) = bytes.windows(5).position(|word| word == b"Birch") {
+            bytes[at] ^= 1;
+            std::fs::write(path, bytes).unwrap();
+        }
+    }
+    let begin = || Repair::begin(dir, None, &RocksOptions::default()).unwrap();
+    assert!(begin().finish().is_err(), "there is no other copy");
+
+    let mut repair = begin();
+    assert_eq!(repair.damaged(), [id(1)]);
+    repair.start_snapshot().unwrap();
+    assert!(repair.write_chunk(id(1), 1, &snapshots[0][0]).is_err(), "the snapshot is older than the rows");
+    for chunks in [&snapshots[1][..1], &snapshots[1]] {
+        assert_eq!(repair.damaged(), [id(1)]);
+        repair.start_snapshot().unwrap();
+        chunks.iter().for_each(|chunk| _ = repair.write_chunk(id(1), 1, chunk).unwrap());
+    }
+    repair.finish().unwrap();
+    // A crash between the two renames leaves this state.
+    std::fs::rename(dir.join("state"), dir.join("state.new")).unwrap();
+    Repair::recover(dir).unwrap();
+
+    let store = open_real(dir).unwrap();
+    let shard = store.shard(id(1)).unwrap();
+    assert_eq!((shard.log().vote(), shard.log().bounds().last), (Some(vote), Some((1, 3))));
+    let mut reader = shard.snapshot_with_chunk_size(1).unwrap().reader();
+    assert_eq!(Vec::from_iter(std::iter::from_fn(|| reader.next_chunk().unwrap())), snapshots[1]);
+    assert!(Repair::is_finished(dir) && store.needs_scrub());
 }

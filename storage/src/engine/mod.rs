@@ -95,6 +95,9 @@ pub trait Engine: View + 'static {
     /// Starts no more compactions, because one that reads a damaged file fails all later writes.
     fn stop_compacting(&self) {}
 
+    /// Makes the next reads go to the files.
+    fn clear_cache(&self) {}
+
     /// Schedules the removal of old versions of the rows in these ascending key ranges from the disk. With
     /// `include_blobs`, also removes unreferenced values from the blob files.
     /// [`reclaim_space`](Self::reclaim_space) does the work in the background.

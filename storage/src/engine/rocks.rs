@@ -38,6 +38,8 @@ pub struct RocksOptions {
     pub background_jobs: i32,
     /// Whether new large values go into blob files. Existing blob files are read either way.
     pub blob_files: bool,
+    /// Whether a file is known to be damaged, so that nothing may be compacted.
+    pub is_damaged: bool,
     /// Blob file garbage below this many bytes is not reclaimed.
     pub dead_bytes: u64,
     /// The free disk space, in bytes, that compactions leave for flushes, the log and the manifest.
@@ -54,6 +56,7 @@ impl Default for RocksOptions {
             bloom_bits: 10,
             background_jobs: 2,
             blob_files: false,
+            is_damaged: false,
             dead_bytes: 256 << 20,
             reserve_bytes: 256 << 20,
         }
@@ -86,6 +89,8 @@ pub struct RocksEngine {
     compactions_paused: AtomicBool,
     is_damaged: AtomicBool,
     reclaim: Reclaimer,
+    cache: Cache,
+    cache_bytes: usize,
 }
 
 pub(super) fn failed(error: rocksdb::Error) -> EngineError {
@@ -132,7 +137,8 @@ pub(super) fn visit_all<D: DBAccess>(
 impl RocksEngine {
     /// Opens or creates the database in `dir`.
     pub fn open(dir: &Path, options: &RocksOptions) -> Result<Self, EngineError> {
-        let mut tuned = engine_options(options)?;
+        let cache = Cache::new_lru_cache(options.block_cache_bytes);
+        let mut tuned = options_with_cache(options, &cache)?;
         // Flushed data is rarely read again soon. Writing it through the page cache would cost more, and would delay
         // acks during writeback.
         let direct = create_private_dir(dir).is_ok() && hansard_os::files::supports_direct_io(dir);
@@ -144,9 +150,11 @@ impl RocksEngine {
             db,
             dir,
             reserve_bytes,
-            compactions_paused: AtomicBool::new(false),
-            is_damaged: AtomicBool::new(false),
+            compactions_paused: AtomicBool::new(options.is_damaged),
+            is_damaged: AtomicBool::new(options.is_damaged),
             reclaim,
+            cache,
+            cache_bytes: options.block_cache_bytes,
         })
     }
 
@@ -221,9 +229,13 @@ impl View for EmptyView {
 }
 
 fn engine_options(from: &RocksOptions) -> Result<Options, EngineError> {
+    options_with_cache(from, &Cache::new_lru_cache(from.block_cache_bytes))
+}
+
+fn options_with_cache(from: &RocksOptions, cache: &Cache) -> Result<Options, EngineError> {
     super::library::check_version()?;
     let mut table = BlockBasedOptions::default();
-    table.set_block_cache(&Cache::new_lru_cache(from.block_cache_bytes));
+    table.set_block_cache(cache);
     table.set_cache_index_and_filter_blocks(true);
     table.set_pin_l0_filter_and_index_blocks_in_cache(true);
     // Indexes and filters take up to 4 bytes per message, so those of a large state fit in no cache. Split them into
@@ -243,6 +255,7 @@ fn engine_options(from: &RocksOptions) -> Result<Options, EngineError> {
     let mut options = Options::default();
     options.create_if_missing(true);
     options.set_paranoid_checks(true);
+    options.set_disable_auto_compactions(from.is_damaged);
     options.set_block_based_table_factory(&table);
     // Do not compress: message texts are encrypted or short, and the write path is CPU-bound.
     options.set_compression_type(DBCompressionType::None);
@@ -349,6 +362,12 @@ impl Engine for RocksEngine {
         self.is_damaged.store(true, Ordering::Relaxed);
     }
 
+    fn clear_cache(&self) {
+        let mut cache = self.cache.clone();
+        cache.set_capacity(0);
+        cache.set_capacity(self.cache_bytes);
+    }
+
     fn scrub(&self, ranges: Vec<(Bytes, Bytes)>, include_blobs: bool) -> Result<(), EngineError> {
         self.reclaim.scrub(ranges, include_blobs)
     }
@@ -361,7 +380,9 @@ impl Engine for RocksEngine {
         // Fail instead of letting RocksDB retry. Before 9.5, two consecutive failed manifest writes destroy the last
         // good manifest.
         if property(&self.db, "rocksdb.background-errors")? > 0 {
-            return Err(EngineError("a flush or compaction failed; see state/LOG".into()));
+            // A write reports the cause.
+            let cause = self.write(WriteBatch::default()).err().map(|error| format!(" ({error})")).unwrap_or_default();
+            return Err(EngineError(format!("a flush or compaction failed{cause}; see state/LOG")));
         }
         let free =
             free_bytes(&self.dir).map_err(|error| EngineError(format!("cannot determine free disk space: {error}")))?;
@@ -373,6 +394,7 @@ impl Engine for RocksEngine {
                 free,
                 tables,
                 held = paused,
+                damaged = self.is_damaged.load(Ordering::Relaxed),
                 "compactions paused or resumed because of free disk space or damage"
             );
             self.db.set_options(&[("disable_auto_compactions", &paused.to_string())]).map_err(failed)?;

@@ -126,11 +126,21 @@ impl NodeLog {
 
     /// Reads the entries `from..to`, up to `max_bytes` of frames but at least one if `from` exists. Stops at the first
     /// missing entry.
-    pub(crate) fn read(&self, front: &Arc<Front>, from: u64, to: u64, max_bytes: usize) -> io::Result<Vec<LogEntry>> {
+    pub(crate) fn read(
+        &self,
+        front: &Arc<Front>,
+        from: u64,
+        to: u64,
+        max_bytes: usize,
+        is_reader: bool,
+    ) -> io::Result<Vec<LogEntry>> {
         let (mut entries, mut bytes) = (Vec::new(), 0);
         for index in from..to {
-            // A replica that cannot read its log is useless, so treat this as fatal, like a failed write.
-            let read = self.read_one(front, index).inspect_err(|error| self.shared.fail(error, Vec::new()));
+            let read = self.read_one(front, index).inspect_err(|error| match error.kind() {
+                io::ErrorKind::InvalidData if is_reader => Stats::add(&self.shared.stats.damaged_log_reads, 1),
+                // A replica that cannot read its log is useless, so treat this as fatal, like a failed write.
+                _ => self.shared.fail(error, Vec::new()),
+            });
             let Some(entry) = read? else {
                 break;
             };

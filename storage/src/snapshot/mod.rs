@@ -12,4 +12,4 @@ pub use format::{CHUNK_BYTES, ChunkHead};
 pub use partial::{PartialSnapshot, SnapshotProgress};
 pub use reader::{SnapshotReader, SnapshotSource};
 pub use writer::SnapshotWriter;
-pub(crate) use writer::abandon;
+pub(crate) use writer::{abandon, decode_rows};

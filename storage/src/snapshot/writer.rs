@@ -7,6 +7,7 @@ use hansard_failpoint::{self as failpoint, Point};
 
 use super::format::Chunk;
 use super::partial::{PartialRow, PartialSnapshot, SnapshotProgress};
+use crate::encryption::Encryptor;
 use crate::engine::WriteOp;
 use crate::error::{SnapshotError, StoreError};
 use crate::mark::AppliedMark;
@@ -60,37 +61,9 @@ impl SnapshotWriter {
     /// # Errors
     /// Fails if the chunk is corrupt or out of order, or if the engine fails.
     pub fn write(&mut self, bytes: &[u8]) -> Result<(), SnapshotError> {
-        let expected = self.progress().chunks;
-        let chunk = Chunk::decode(bytes).map_err(|source| SnapshotError::Chunk { number: expected, source })?;
-        if chunk.number != expected {
-            return Err(SnapshotError::Order { expected, found: chunk.number });
-        }
-        let (mark, rows, mut last_key) = match (&self.row, &chunk.mark) {
-            (Some(row), _) if row.complete => return self.refuse(),
-            (Some(row), _) => (row.mark.clone(), row.rows, row.last_key.clone()),
-            (None, Some(mark)) => (mark.clone(), 0, Vec::new()),
-            (None, None) => return self.refuse(),
-        };
-        let rows = rows + chunk.rows.len() as u64;
-        let mut ops = Vec::with_capacity(chunk.rows.len() + 1);
-        for (row, value) in chunk.rows {
-            if row <= last_key {
-                return self.refuse();
-            }
-            let mut put = |table: u8, key: &[u8], value: Vec<u8>| {
-                ops.push(WriteOp::Put(directory::row_key(self.keyspace, table, key).into(), value.into()));
-            };
-            match self.store.rows.tables.encryptor.as_ref().filter(|encryptor| encryptor.is_active()) {
-                Some(encryptor) => encryptor.encrypt_row(row[0], &row[1..], &value, &mut put),
-                None => put(row[0], &row[1..], value),
-            }
-            last_key = row;
-        }
-        if chunk.total.is_some_and(|total| total != rows) {
-            return self.refuse();
-        }
-        let (progress, complete) = (self.progress().with_chunk(bytes), chunk.total.is_some());
-        let row = PartialRow { keyspace: self.keyspace, progress, rows, complete, mark, last_key };
+        let decoded = decode_rows(self.store.rows.tables.encryptor.as_deref(), self.keyspace, self.row.as_ref(), bytes);
+        self.invalid |= matches!(decoded, Err(SnapshotError::Incomplete));
+        let (ops, row) = decoded?;
         failpoint::pass(Point::SnapshotChunk);
         self.store.rows.tables.write_partial(&self.store.rows.shard, ops, &row)?;
         self.row = Some(row);
@@ -108,11 +81,6 @@ impl SnapshotWriter {
         }
         shard.unfinished.set_base(None);
         Ok(())
-    }
-
-    fn refuse(&mut self) -> Result<(), SnapshotError> {
-        self.invalid = true;
-        Err(SnapshotError::Incomplete)
     }
 
     /// Discards all received chunks. Call it if the chunks are well-formed but known to be invalid.
@@ -161,6 +129,48 @@ impl Drop for SnapshotWriter {
         }
         self.store.rows.shard.installing.store(false, Ordering::Release);
     }
+}
+
+/// Checks the chunk that follows `before`. Returns the writes that store its rows in `keyspace`, and the new progress.
+pub(crate) fn decode_rows(
+    encryptor: Option<&Encryptor>,
+    keyspace: Keyspace,
+    before: Option<&PartialRow>,
+    bytes: &[u8],
+) -> Result<(Vec<WriteOp>, PartialRow), SnapshotError> {
+    let progress = before.map(|row| row.progress).unwrap_or_default();
+    let expected = progress.chunks;
+    let chunk = Chunk::decode(bytes).map_err(|source| SnapshotError::Chunk { number: expected, source })?;
+    if chunk.number != expected {
+        return Err(SnapshotError::Order { expected, found: chunk.number });
+    }
+    let (mark, rows, mut last_key) = match (before, &chunk.mark) {
+        (Some(row), _) if row.complete => return Err(SnapshotError::Incomplete),
+        (Some(row), _) => (row.mark.clone(), row.rows, row.last_key.clone()),
+        (None, Some(mark)) => (mark.clone(), 0, Vec::new()),
+        (None, None) => return Err(SnapshotError::Incomplete),
+    };
+    let rows = rows + chunk.rows.len() as u64;
+    let mut ops = Vec::with_capacity(chunk.rows.len() + 1);
+    for (row, value) in chunk.rows {
+        if row <= last_key {
+            return Err(SnapshotError::Incomplete);
+        }
+        let mut put = |table: u8, key: &[u8], value: Vec<u8>| {
+            ops.push(WriteOp::Put(directory::row_key(keyspace, table, key).into(), value.into()));
+        };
+        match encryptor.filter(|encryptor| encryptor.is_active()) {
+            Some(encryptor) => encryptor.encrypt_row(row[0], &row[1..], &value, &mut put),
+            None => put(row[0], &row[1..], value),
+        }
+        last_key = row;
+    }
+    if chunk.total.is_some_and(|total| total != rows) {
+        return Err(SnapshotError::Incomplete);
+    }
+    let (progress, complete) = (progress.with_chunk(bytes), chunk.total.is_some());
+    let row = PartialRow { keyspace, progress, rows, complete, mark, last_key };
+    Ok((ops, row))
 }
 
 /// Drops an unfinished snapshot and its base, unless the snapshot has advanced or is being received.

@@ -123,6 +123,10 @@ fn scan(
     (from, to, reverse): (&[u8], &[u8], bool),
     visit: &mut Visit<'_>,
 ) -> Result<(), EngineError> {
+    let visit = &mut |key: &[u8], row: &[u8]| {
+        tables.count_read(key, Some(row));
+        visit(key, row)
+    };
     let Some(encryptor) = &tables.encryptor else { return view.scan(from, to, reverse, visit) };
     let mut failed = None;
     view.scan(from, to, reverse, &mut |key, row| match encryptor.decrypt_row(
@@ -157,7 +161,8 @@ impl Rows for ShardRows {
             return Err(StoreError::ShardGone);
         }
         let (keyspace, engine) = (current.row.keyspace, self.tables.engine.as_ref());
-        let row = engine.get(&row_key(keyspace, table as u8, key));
+        let row =
+            engine.get(&row_key(keyspace, table as u8, key)).inspect(|row| self.tables.count_read(key, row.as_deref()));
         let row = row
             .and_then(|row| decrypt_value(self.tables.encryptor.as_deref(), engine, keyspace, (table as u8, key), row));
         row.map_err(|error| self.tables.read_failed(error, self.is_reader))
@@ -241,7 +246,8 @@ impl Rows for RowsView {
 
     fn get(&self, table: Table, key: &[u8]) -> Result<Option<Bytes>, StoreError> {
         let (keyspace, view) = (self.keyspace, self.view.as_ref());
-        let row = view.get(&row_key(keyspace, table as u8, key));
+        let row =
+            view.get(&row_key(keyspace, table as u8, key)).inspect(|row| self.tables.count_read(key, row.as_deref()));
         let row = row
             .and_then(|row| decrypt_value(self.tables.encryptor.as_deref(), view, keyspace, (table as u8, key), row));
         row.map_err(|error| self.tables.read_failed(error, self.is_reader))

@@ -132,6 +132,10 @@ impl Tables {
         &self.stats
     }
 
+    pub(super) fn count_read(&self, key: &[u8], row: Option<&[u8]>) {
+        Stats::add(&self.stats.state_bytes_read, (key.len() + row.map_or(0, <[u8]>::len)) as u64);
+    }
+
     fn shards(&self) -> MutexGuard<'_, BTreeMap<ShardId, Arc<ShardTables>>> {
         locked(&self.shards)
     }

@@ -10,13 +10,18 @@ use crate::error::StoreError;
 use crate::stats::Stats;
 
 impl Tables {
+    /// Returns whether no damage was known before.
+    pub(crate) fn mark_damaged(&self) -> bool {
+        self.engine.stop_compacting();
+        self.stats().failed_reads.fetch_add(1, Ordering::Relaxed) == 0
+    }
+
     pub(super) fn read_failed(&self, error: EngineError, is_reader: bool) -> StoreError {
         if !is_reader {
             return self.failed(error);
         }
-        if self.stats().failed_reads.fetch_add(1, Ordering::Relaxed) == 0 {
-            self.engine.stop_compacting();
-            tracing::error!(%error, "stored data is damaged: check the disk, and replace this node");
+        if self.mark_damaged() {
+            tracing::error!(%error, "stored data is damaged: check the disk");
         }
         StoreError::Engine(error)
     }
