@@ -123,6 +123,14 @@ impl Index {
         Ok(searcher.search_with_statistics_provider(&*query, &collector, &UniformStatistics)?)
     }
 
+    /// Whether the query's period ends before every text in the index.
+    pub(crate) fn is_before_all_texts(&self, search: &SearchQuery) -> bool {
+        let is_later = |segment: &SegmentReader| {
+            segment.fast_fields().i64(TIME).is_ok_and(|times| times.min_value() >= search.until_us)
+        };
+        search.until_us < i64::MAX && self.reader.searcher().segment_readers().iter().all(is_later)
+    }
+
     /// Returns when a message was sent, or `None` if it is not searchable.
     pub(crate) fn sent_at(&self, room: RoomId, seq: u64) -> Result<Option<i64>, SearchError> {
         let searcher = self.reader.searcher();

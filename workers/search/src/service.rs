@@ -159,6 +159,10 @@ impl SearchHandler for SearchService {
         let searched_us = self.index.searched_us();
         let mut unreachable = Unreachable { shards: BTreeSet::new(), is_allowed: audit_access.is_none() };
         let shards = if shards.is_empty() { self.all_shards().await? } else { shards };
+        // The web client sends such a query at each sign-in, to learn whether search is available.
+        if !query.is_audit && self.index.is_before_all_texts(&query) {
+            return Ok(wire::Found { searched_us, ..Default::default() });
+        }
         let reads = shards
             .into_iter()
             .map(|shard| (shard, self.record.visible_rooms(shard, person, &rooms, audit_access)))
