@@ -139,6 +139,7 @@ pub fn row(table: Table, key: &[u8], bytes: &Bytes) -> Result<Vec<u8>, CodecErro
         | Table::ScheduledFiles
         | Table::DraftVersion
         | Table::HookDelivery
+        | Table::EntryIndex
         | Table::EverRevoked
         | Table::ContentKey => bytes.to_vec(),
         Table::Rescue | Table::RescuedShard | Table::RescueCount => meta::failover_row(table, bytes)?,

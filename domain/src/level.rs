@@ -215,6 +215,9 @@ pub const SECOND_FACTOR: u64 = 5;
 /// The first level at which the URL of an upload does not contain the file's key.
 pub const UPLOAD_SECRET: u64 = 5;
 
+/// The first level at which entries are indexed by kind, room, user and file.
+pub const ENTRY_INDEX: u64 = 5;
+
 /// The newest level that this program supports.
 pub const NEWEST: u64 = LEVELS.len() as u64;
 

@@ -26,6 +26,7 @@ mod stage;
 mod store;
 
 // Public modules are re-exported at the root, so that other crates do not depend on this crate's folder layout.
+pub use audit_log::selector::{MEMBERSHIP_KINDS, Selector};
 pub use audit_log::{record, restored};
 pub use base::{bug, ids, kind, matching, part, refusal, stored_text};
 pub use crypto::{envelope, tree};

@@ -96,9 +96,11 @@ impl Shard {
         assert!(!self.poisoned, "a batch failed half-way: load the shard again");
         self.poisoned = true;
         let guard = ErrorTrap::new(rows);
-        let forgets = |batch: &&Batch| batch.commands.iter().any(|c| matches!(c.action, Action::ForgetMarks {}));
+        let reads_committed = |batch: &&Batch| {
+            batch.commands.iter().any(|c| matches!(c.action, Action::ForgetMarks {} | Action::BuildEntryIndex {}))
+        };
         let applied = match batches {
-            [_, _, ..] if batches.iter().any(forgets) => self.apply_one_by_one(DynRows::new(&guard), batches),
+            [_, _, ..] if batches.iter().any(reads_committed) => self.apply_one_by_one(DynRows::new(&guard), batches),
             _ => self.apply_together(DynRows::new(&guard), batches, 0),
         };
         let applied = guard.release(applied)?;
@@ -107,7 +109,7 @@ impl Shard {
     }
 
     /// Applies each batch as if those before it were committed. `ForgetMarks` needs this, since what it deletes depends
-    /// on how requests are grouped into blocks.
+    /// on how requests are grouped into blocks. So does `BuildEntryIndex`, which reads only committed entries.
     fn apply_one_by_one(&mut self, rows: DynRows<'_>, batches: &[&Batch]) -> Result<Applied, ReadFailed> {
         let (mut overlay, mut all) = (Overlay::new(rows), Applied::default());
         for (batch, number) in batches.iter().zip(0..) {
@@ -211,6 +213,7 @@ fn adopt_versions(stage: &mut Stage<'_>, command: &Command) {
     if command.level > stage.warm.head.level {
         stage.warm.head.level = command.level;
         commands::time_index::start_if_empty(stage);
+        stage.start_entry_index_if_empty();
     }
     if command.policy > stage.warm.policy {
         stage.set_policy(command.policy);

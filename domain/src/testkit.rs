@@ -1,6 +1,7 @@
 //! A room shard with in-memory rows, for the commands' unit tests.
 
 use crate::audit_log::event::{ContentState, EventRow};
+use crate::base::ids::FileId;
 use crate::base::ids::{PersonId, RequestId, RoomId, ShardId};
 use crate::base::kind::Kind;
 use crate::base::refusal::Refusal;
@@ -8,6 +9,7 @@ use crate::crypto::envelope::{Body, Envelope, Salt};
 use crate::model::content::Content;
 use crate::model::entry::{Entry, RoomEvent};
 use crate::model::file::FileStates;
+use crate::model::file::{File, FileKey, files_text};
 use crate::model::room::{Role, Visibility};
 use crate::proposal::batch::Batch;
 use crate::proposal::command::{Action, Command};
@@ -76,6 +78,18 @@ pub(crate) fn row(content: &Content) -> EventRow {
 
 pub(crate) fn named(name: &str) -> Content {
     Content { name: Some(name.to_owned()), ..Content::default() }
+}
+
+pub(crate) fn with_file(id: u8) -> Content {
+    let file = File {
+        id: FileId::from_bytes([id; 16]),
+        key: FileKey([1; 32]),
+        sha256: [2; 32],
+        bytes: 5,
+        media_type: "text/plain".to_owned(),
+        name: "plan.txt".to_owned(),
+    };
+    Content { files: Some(files_text(&[file])), ..Content::text("the plan") }
 }
 
 impl World {

@@ -8,7 +8,7 @@ use std::time::Duration;
 use anyhow::{Context, Result};
 use clap::Args;
 use hansard_domain::content::{self, Content};
-use hansard_domain::{Kind, RoomId, ShardId};
+use hansard_domain::{Kind, RoomId, Selector, ShardId};
 use hansard_files::{Files, Stores};
 use hansard_objects::{Credentials, Location, Objects};
 use hansard_record::Record;
@@ -126,7 +126,9 @@ impl AttachmentCopier {
         end: u64,
         throttle: &Throttle,
     ) -> Result<()> {
-        let (mut entries, mut has_listed_held) = (record.entries(shard, copied.size..end), false);
+        let selectors =
+            vec![Selector::Attachments, Selector::Kind(Kind::ContentFound), Selector::Kind(Kind::Scheduled)];
+        let (mut entries, mut has_listed_held) = (record.entries(shard, copied.size..end).select(selectors), false);
         while let Some(entry) = entries.next().await? {
             let header = &entry.header;
             let content = entry.content().and_then(|content| Content::decode(&content).ok()).unwrap_or_default();

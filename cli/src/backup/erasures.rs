@@ -11,7 +11,7 @@ use hansard_domain::meta::identity::AccountAction;
 use hansard_domain::meta::identity::social::SocialAction;
 use hansard_domain::meta::{MetaAction, MetaCommand};
 use hansard_domain::tree::Hash;
-use hansard_domain::{Content, Kind, ShardId, content};
+use hansard_domain::{Content, Kind, Selector, ShardId, content};
 use hansard_node::rebuild::{self, Contents};
 use hansard_record::{Record, Run};
 
@@ -32,7 +32,8 @@ pub(super) async fn between(
     to: u64,
 ) -> Result<(Vec<ErasedMessages>, Vec<ErasedHeldTexts>)> {
     let (mut messages, mut held_texts) = (Vec::new(), Vec::new());
-    let mut entries = record.entries(shard, from..to);
+    let kinds = [Kind::Erased, Kind::Expired, Kind::UnsaidErased, Kind::EntryErased, Kind::ProfileErased];
+    let mut entries = record.entries(shard, from..to).select(kinds.map(Selector::Kind).to_vec());
     while let Some(entry) = entries.next().await? {
         if entry.header.kind == Kind::ProfileErased
             && let Some(MetaAction::Account(action)) = MetaCommand::of_entry(&entry).map(|command| command.action)
@@ -70,7 +71,7 @@ pub(super) async fn avatars_between(
     if shard != ShardId::META {
         return Ok(avatars);
     }
-    let mut entries = record.entries(shard, from..to);
+    let mut entries = record.entries(shard, from..to).select(vec![Selector::Kind(Kind::FaceErased)]);
     while let Some(entry) = entries.next().await? {
         if entry.header.kind == Kind::FaceErased
             && let Some(MetaAction::Account(action)) = MetaCommand::of_entry(&entry).map(|command| command.action)

@@ -10,7 +10,9 @@ use hansard_domain::meta::compliance::policy::{
 use hansard_domain::meta::identity::{Attribute, find_group, person_by_user_name};
 use hansard_domain::meta::{Replay, list_people, person};
 use hansard_domain::read::RecordEntry;
-use hansard_domain::{Content, GroupId, Kind, MemRows, PersonId, Role, RoomId, ShardId, Visibility};
+use hansard_domain::{
+    Content, GroupId, Kind, MEMBERSHIP_KINDS, MemRows, PersonId, Role, RoomId, Selector, ShardId, Visibility,
+};
 use hansard_policy::rules::{Draft, RoomMember, Screen, members_to_evict};
 use hansard_record::Record;
 
@@ -99,7 +101,7 @@ impl Evaluator<'_> {
 pub(super) async fn run(record: &Record, text: &str, days: u32, output: Output) -> anyhow::Result<()> {
     let draft = Draft::read(text).map_err(|error| Failure::refused(error.to_string()))?;
     let mut meta = Replay::default();
-    for_each_entry(record, ShardId::META, |entry| meta.apply_entry(&entry)).await?;
+    for_each_entry(record, ShardId::META, Vec::new(), |entry| meta.apply_entry(&entry)).await?;
     let rows = meta.rows();
     let policy = draft.resolve(|name| group(rows, name), |name| find_person(rows, name));
     let policy = policy.map_err(|error| Failure::refused(error.to_string()))?.with_contacts_in_rooms();
@@ -121,7 +123,8 @@ pub(super) async fn run(record: &Record, text: &str, days: u32, output: Output) 
             eprintln!("warning: the dry run omits shard {shard}, which is confined to {sites}; repeat it there");
             continue;
         }
-        for_each_entry(record, shard, |entry| {
+        let selectors = MEMBERSHIP_KINDS.map(Selector::Kind).into_iter().chain([Selector::Since(from_us)]).collect();
+        for_each_entry(record, shard, selectors, |entry| {
             if let Some(room) = entry.header.room.filter(|_| entry.header.refused.is_none()) {
                 apply_entry(room, rooms.entry(room).or_default(), &entry, from_us, &mut rules);
             }
@@ -137,15 +140,16 @@ pub(super) async fn run(record: &Record, text: &str, days: u32, output: Output) 
     show(rows, rooms, &rule_matches, output)
 }
 
-/// Calls `visit` for each entry of a shard's audit log, up to its current end.
-async fn for_each_entry(record: &Record, shard: ShardId, mut visit: impl FnMut(RecordEntry)) -> anyhow::Result<()> {
-    let end = record.size(shard).await?;
-    let (mut follow, mut done) = (record.follow(shard, 0), 0);
-    while done < end {
-        for entry in follow.next().await? {
-            done += 1;
-            visit(entry);
-        }
+/// Calls `visit` for at least the selected entries of a shard's audit log, up to its current end.
+async fn for_each_entry(
+    record: &Record,
+    shard: ShardId,
+    selectors: Vec<Selector>,
+    mut visit: impl FnMut(RecordEntry),
+) -> anyhow::Result<()> {
+    let mut entries = record.entries(shard, 0..record.size(shard).await?).select(selectors);
+    while let Some(entry) = entries.next().await? {
+        visit(entry);
     }
     Ok(())
 }

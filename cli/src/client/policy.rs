@@ -60,7 +60,7 @@ pub(crate) enum PolicyCommand {
     },
     /// Test a policy against past messages, and report what it would have blocked.
     ///
-    /// Reads the entire audit log, so it requires a worker certificate. Users are evaluated with their current groups
+    /// Reads the audit log, so it requires a worker certificate. Users are evaluated with their current groups
     /// and zones.
     #[command(name = "dry-run", alias = "rehearse")]
     Rehearse {

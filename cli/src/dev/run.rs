@@ -65,7 +65,7 @@ pub(crate) struct RunArgs {
     /// Disable the search index, which uses some CPU for each message.
     #[arg(long)]
     no_search: bool,
-    /// Disable file attachments and their workers, which read every message.
+    /// Disable file attachments and their workers.
     #[arg(long, conflicts_with = "scanner")]
     no_files: bool,
     /// Scan files for viruses before users can open them: a clamd socket such as /run/clamav/clamd.ctl,

@@ -9,7 +9,7 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use anyhow::{Context, Result};
 use aws_lc_rs::digest;
 use futures_util::TryStreamExt;
-use hansard_domain::{Content, File, FileState, FileStates, Kind, ShardId, Verdict};
+use hansard_domain::{Content, File, FileState, FileStates, Kind, Selector, ShardId, Verdict};
 use hansard_export::attached::{FOLDER, Message, Present, attachment_path, messages};
 use hansard_files::{Files, FilesError, Ticket};
 use hansard_record::Record;
@@ -80,7 +80,7 @@ async fn file_states(
         states.insert((room, seq), FileStates::default());
     }
     let rooms = states.keys().map(|(room, _)| room.parse()).collect::<Result<BTreeSet<_>, _>>()?;
-    let mut follow = record.follow(shard, next).of_rooms(rooms.into_iter().collect());
+    let mut follow = record.follow(shard, next).select(rooms.into_iter().map(Selector::Room).collect(), end);
     while next < end {
         for entry in follow.next().await? {
             next = entry.header.index + 1;

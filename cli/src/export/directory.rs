@@ -2,7 +2,7 @@
 
 use anyhow::Result;
 use hansard_domain::meta::MetaAction;
-use hansard_domain::{Body, Header, Kind, ShardId};
+use hansard_domain::{Body, Header, Kind, Selector, ShardId};
 use hansard_export::people::Directory;
 use hansard_record::Record;
 
@@ -17,7 +17,8 @@ pub(crate) async fn read_until(record: &Record, until_us: i64) -> Result<Directo
 }
 
 async fn read_while(record: &Record, size: u64, counts: impl Fn(&Header) -> bool) -> Result<Directory> {
-    let (mut directory, mut entries) = (Directory::default(), record.entries(ShardId::META, 0..size));
+    let selectors = Directory::KINDS.map(Selector::Kind).to_vec();
+    let (mut directory, mut entries) = (Directory::default(), record.entries(ShardId::META, 0..size).select(selectors));
     while let Some(entry) = entries.next().await? {
         let header = &entry.header;
         if !counts(header) {

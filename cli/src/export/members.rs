@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use anyhow::Result;
 use hansard_domain::read::labels::placeholder;
-use hansard_domain::{Body, Content, Kind, ShardId, Visibility};
+use hansard_domain::{Body, Content, Kind, Selector, ShardId, Visibility};
 use hansard_export::line;
 use hansard_export::members::{Members, MembershipPeriod, Step};
 use hansard_export::production::Title;
@@ -18,8 +18,10 @@ pub(crate) async fn read(
     last_seqs: &BTreeMap<String, u64>,
 ) -> Result<(BTreeMap<String, Vec<MembershipPeriod>>, BTreeMap<String, Title>)> {
     let (mut found, mut titles) = (BTreeMap::<String, Members>::new(), BTreeMap::new());
-    for (shard, end) in ends.iter().filter(|(shard, _)| **shard != ShardId::META) {
-        let mut entries = record.entries(*shard, 0..*end);
+    let selectors =
+        last_seqs.keys().map(|room| room.parse().map(Selector::Membership)).collect::<Result<Vec<_>, _>>()?;
+    for (shard, end) in ends.iter().filter(|(shard, _)| **shard != ShardId::META && !selectors.is_empty()) {
+        let mut entries = record.entries(*shard, 0..*end).select(selectors.clone());
         while let Some(entry) = entries.next().await? {
             let header = &entry.header;
             let (Some(room), Some(seq)) = (header.room, header.seq) else { continue };

@@ -22,7 +22,7 @@ use std::path::{Path, PathBuf};
 use std::sync::{Mutex, PoisonError};
 
 use hansard_domain::read::RecordEntry;
-use hansard_domain::{Kind, PersonId, RoomId, ShardId};
+use hansard_domain::{Kind, PersonId, RoomId, Selector, ShardId};
 use hansard_export::{line, shard_file_path};
 use hansard_record::{RecordError, ShardInfo, Worker};
 use tokio::task::block_in_place;
@@ -39,6 +39,8 @@ pub(crate) struct Export {
     rooms: BTreeSet<RoomId>,
     /// Limits the export to the data of one user and their bots.
     subjects: Option<Mutex<Vec<Subject>>>,
+    /// The entries to request from the nodes, or none for all.
+    selectors: Vec<Selector>,
     /// Whether a live export continues without the shards that are confined to other sites. Otherwise it fails when the
     /// nodes refuse it such a shard.
     may_skip: bool,
@@ -52,8 +54,16 @@ pub(crate) struct Export {
 impl Export {
     /// Creates an export that writes into `folder`, which must already be prepared.
     pub(crate) fn new(name: String, folder: &Path, scope: &ExportScope, accounts: Vec<BTreeSet<PersonId>>) -> Self {
+        let mut selectors: Vec<_> = match scope.rooms.is_empty() {
+            true => accounts.iter().flatten().copied().map(Selector::User).collect(),
+            false => scope.rooms.iter().copied().map(Selector::Room).collect(),
+        };
+        if !selectors.is_empty() {
+            selectors.extend([Kind::OfficeAlone, Kind::OfficeBack].map(Selector::Kind));
+        }
         Self {
             name,
+            selectors,
             folder: folder.to_owned(),
             rooms: scope.rooms.clone(),
             subjects: (!accounts.is_empty()).then(|| Mutex::new(accounts.into_iter().map(Subject::new).collect())),
@@ -94,8 +104,8 @@ impl Worker for Export {
         &self.name
     }
 
-    fn rooms(&self) -> Vec<RoomId> {
-        self.rooms.iter().copied().collect()
+    fn selectors(&self) -> Vec<Selector> {
+        self.selectors.clone()
     }
 
     fn follows(&self, shard: &ShardInfo) -> bool {

@@ -9,8 +9,8 @@ use std::time::Duration;
 
 use anyhow::{Context, Result, bail};
 use futures_util::future::join_all;
-use hansard_domain::ShardId;
 use hansard_domain::read::RecordEntry;
+use hansard_domain::{Selector, ShardId};
 use hansard_evidence::{Checkpoint, Ledger, Note, gaps};
 use hansard_export::{line, proofs, shard_file_path};
 use hansard_record::{Record, Run};
@@ -43,7 +43,8 @@ impl Checkpoints for Record {
     }
 
     async fn signers(&self, range: Range<u64>) -> Result<Vec<RecordEntry>> {
-        let (mut entries, mut found) = (self.entries(ShardId::META, range), Vec::new());
+        let (mut entries, mut found) =
+            (self.entries(ShardId::META, range).select(Selector::kinds(Ledger::is_affected_by)), Vec::new());
         while let Some(entry) = entries.next().await? {
             if Ledger::is_affected_by(entry.header.kind) {
                 found.push(entry);
@@ -133,20 +134,21 @@ async fn end(record: &Record, shard: ShardId) -> Result<(ShardId, ShardEnd)> {
     Ok((shard, end))
 }
 
-/// Writes the proofs, and returns the shards that have one. `is_partial` means that the export omits entries.
+/// Writes the proofs, and returns the shards that have one. If the export omits entries, `partial` has the
+/// selectors with which it was read.
 pub(crate) async fn write(
     record: &Record,
     folder: &Path,
     ends: &BTreeMap<ShardId, ShardEnd>,
-    is_partial: bool,
+    partial: Option<Vec<Selector>>,
 ) -> Result<BTreeSet<ShardId>> {
     let mut proved = BTreeSet::new();
     for (shard, end) in ends {
         let Some(note) = &end.note else { continue };
         let mut hashes = None;
-        if is_partial {
+        if let Some(selectors) = &partial {
             let file = match *shard == ShardId::META {
-                true => write_ledger(record, folder, end.size).await?,
+                true => write_ledger(record, folder, end.size, selectors.clone()).await?,
                 false => shard_file_path(folder, *shard),
             };
             let exported = indexes(&file)?;
@@ -163,17 +165,17 @@ pub(crate) async fn write(
     Ok(proved)
 }
 
-async fn write_ledger(record: &Record, folder: &Path, size: u64) -> Result<PathBuf> {
+async fn write_ledger(record: &Record, folder: &Path, size: u64, mut selectors: Vec<Selector>) -> Result<PathBuf> {
     // The proof must also cover the entries of `meta` that the export selected.
     let selected: BTreeSet<u64> = indexes(&shard_file_path(folder, ShardId::META))?.into_iter().collect();
-    let (mut follow, mut next, mut text) = (record.follow(ShardId::META, 0), 0, Vec::new());
-    while next < size {
-        let mut entries = follow.next().await?;
-        entries.truncate(usize::try_from(size - next).unwrap_or(usize::MAX));
-        next += entries.len() as u64;
+    if !selectors.is_empty() {
+        selectors.extend(Selector::kinds(Ledger::is_affected_by));
+    }
+    let (mut entries, mut text) = (record.entries(ShardId::META, 0..size).select(selectors), Vec::new());
+    while let Some(entry) = entries.next().await? {
         let wants =
             |entry: &RecordEntry| Ledger::is_affected_by(entry.header.kind) || selected.contains(&entry.header.index);
-        line::write_all(&entries, wants, &mut text).map_err(anyhow::Error::msg)?;
+        line::write_all(&[entry], wants, &mut text).map_err(anyhow::Error::msg)?;
     }
     proofs::put_ledger(folder, &text)?;
     Ok(proofs::ledger_file(folder))

@@ -1,8 +1,8 @@
 //! `hansard audit keys`: prints the public keys with which the nodes sign checkpoints.
 
 use anyhow::Result;
-use hansard_domain::ShardId;
 use hansard_domain::read::OpaqueEntry;
+use hansard_domain::{Selector, ShardId};
 use hansard_evidence::Ledger;
 use hansard_record::Record;
 
@@ -23,12 +23,10 @@ pub(crate) async fn run(common: &WorkerArgs) -> Result<Exit> {
 
 /// Reads the signing keys and voters from the audit log of `meta`.
 pub(crate) async fn read_ledger(record: &Record) -> Result<Ledger> {
-    let (size, mut next) = (record.size(ShardId::META).await?, 0);
-    let (mut follow, mut ledger) = (record.follow(ShardId::META, 0), Ledger::default());
-    while next < size {
-        let entries = follow.next_opaque().await?;
-        next += entries.len() as u64;
-        update_ledger(&mut ledger, entries)?;
+    let (size, mut ledger) = (record.size(ShardId::META).await?, Ledger::default());
+    let mut entries = record.entries(ShardId::META, 0..size).select(Selector::kinds(Ledger::is_affected_by));
+    while let Some(entry) = entries.next_opaque().await? {
+        update_ledger(&mut ledger, vec![entry])?;
     }
     Ok(ledger)
 }

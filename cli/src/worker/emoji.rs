@@ -9,7 +9,7 @@ use clap::Args;
 use data_encoding::HEXLOWER;
 use hansard_domain::meta::identity::social::{Picture, emoji_in};
 use hansard_domain::read::RecordEntry;
-use hansard_domain::{Content, Kind, RoomId, ShardId};
+use hansard_domain::{Content, Kind, RoomId, Selector, ShardId};
 use hansard_export::line;
 
 use super::export::record_export_event;
@@ -49,7 +49,8 @@ pub(super) async fn run(args: EmojiArgs) -> Result<Exit> {
             eprintln!("warning: the export omits shard {shard}, which is confined to {sites}; repeat it there");
             continue;
         }
-        let (size, mut follow, mut next) = (record.size(shard).await?, record.follow(shard, 0), 0);
+        let (size, mut follow, mut next) =
+            (record.size(shard).await?, record.follow(shard, 0).select(vec![Selector::Attachments], 0), 0);
         while next < size {
             for entry in follow.next().await? {
                 let header = &entry.header;

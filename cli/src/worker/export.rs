@@ -13,7 +13,7 @@ use hansard_export::attached::Present;
 use hansard_export::people::{self, People};
 use hansard_export::{Manifest, formats, shard_file_path};
 use hansard_files::Stores;
-use hansard_record::{ExportNote, Record, RecordError, Until};
+use hansard_record::{ExportNote, Record, RecordError, Until, Worker};
 use hansard_runtime::stop_signal;
 use tokio::task::block_in_place;
 
@@ -108,7 +108,8 @@ pub(super) async fn run(args: ExportArgs) -> Result<Exit> {
         }
         let ends = read_to_end(&record, &worker, &args.folder, &scope, &mut manifest).await?;
         let read_to: BTreeMap<ShardId, u64> = ends.iter().map(|(shard, end)| (*shard, end.size)).collect();
-        let proved = proofs::write(&record, &args.folder, &ends, !manifest.is_full_export()).await?;
+        let partial = (!manifest.is_full_export()).then(|| worker.selectors());
+        let proved = proofs::write(&record, &args.folder, &ends, partial).await?;
         // Export the attached files first, because some formats embed them.
         let (present, files) = match &stores {
             Some(stores) => {

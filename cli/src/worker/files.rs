@@ -8,7 +8,7 @@ use anyhow::{Context, Result, bail};
 use clap::Args;
 use hansard_domain::file::NO_SCANNER;
 use hansard_domain::read::RecordEntry;
-use hansard_domain::{Content, File, FileState, Kind, ShardId, Verdict, content};
+use hansard_domain::{Content, File, FileState, Kind, Selector, ShardId, Verdict, content};
 use hansard_files::{Files, FilesError, Stores, Ticket};
 use hansard_record::{Record, RecordError, ShardInfo, Until, Worker};
 use hansard_runtime::{Clock, SystemClock};
@@ -121,6 +121,10 @@ impl Worker for FileKeeperWorker {
 
     fn follows(&self, shard: &ShardInfo) -> bool {
         !shard.is_withheld && self.keeper.stores.of(&shard.confined).is_ok()
+    }
+
+    fn selectors(&self) -> Vec<Selector> {
+        vec![Selector::Attachments, Selector::Kind(Kind::Erased), Selector::Kind(Kind::Expired)]
     }
 
     async fn start_index(&self, _shard: ShardId) -> Result<Option<u64>, RecordError> {

@@ -44,7 +44,7 @@ pub(crate) enum WorkerCommand {
     Export(Box<ExportArgs>),
     /// Export every picture that custom emoji have had, including removed ones.
     ///
-    /// Messages and reactions contain only an emoji's name. This command reads the entire audit log, and lists when and
+    /// Messages and reactions contain only an emoji's name. This command lists when and
     /// where each picture was recorded. See docs/comply/exports.md.
     Emoji(Box<EmojiArgs>),
     /// Copy the audit log's hashes and checkpoints to storage that the cluster's administrators cannot change.

@@ -6,6 +6,7 @@ use std::fs;
 use std::io::ErrorKind;
 use std::path::Path;
 
+use hansard_domain::Kind;
 use hansard_domain::meta::MetaAction;
 use hansard_domain::meta::compliance::imports::ImportAction;
 use hansard_domain::meta::identity::{AccountAction, Attribute, Attributes, CredentialKind};
@@ -127,6 +128,17 @@ pub struct Directory {
 }
 
 impl Directory {
+    /// The kinds of the entries that [`Directory::take`] does not ignore.
+    pub const KINDS: [Kind; 7] = [
+        Kind::PersonEnrolled,
+        Kind::AccountCreated,
+        Kind::AccountImported,
+        Kind::AccountChanged,
+        Kind::CredentialCreated,
+        Kind::InvitationAccepted,
+        Kind::SubjectLinked,
+    ];
+
     /// Applies the next entry of `meta`. Entries that do not concern users are ignored.
     pub fn take(&mut self, action: MetaAction, time_us: i64) {
         match action {

@@ -109,6 +109,7 @@ pub fn check(level: u64, actor: PersonId, action: &Action, content: &Content) ->
             | Action::OfficeBack { .. }
             | Action::NoteLease { .. }
             | Action::ForgetMarks {}
+            | Action::BuildEntryIndex {}
             | Action::BuildTimeIndex {}
             | Action::EraseUnposted { .. }
             | Action::EraseEntry { .. }

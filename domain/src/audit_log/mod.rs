@@ -6,4 +6,5 @@ pub(crate) mod head;
 pub mod record;
 pub(crate) mod record_block;
 pub mod restored;
+pub(crate) mod selector;
 pub(crate) mod subtree;

@@ -66,6 +66,15 @@ pub(crate) fn entries(
             pin::drop(stage, room, seq)?;
         }
     }
+    if let Some(changes) = stage.indexed_changes(room.id(), &changed)? {
+        for at in changes {
+            let is_kept_edit = |row: &EventRow| row.kind == Kind::Edit && matches!(row.body, Body::Kept { .. });
+            if let Some(mut edit) = stage.event(room, at)?.filter(is_kept_edit) {
+                blank(stage, room, at, &mut edit, state)?;
+            }
+        }
+        return Ok(());
+    }
     // Find the edits of all messages in one scan, since the last edit may be far behind its message.
     let mut next = changed.first().map_or(u64::MAX, |first| first + 1);
     while next <= last_change {

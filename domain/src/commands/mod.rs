@@ -230,6 +230,7 @@ fn apply_outside(stage: &mut Stage<'_>, allowed: &Allowed<'_>) -> Result<Done, R
         Action::Restore {} => Ok(restore::apply(stage, allowed)),
         Action::ForgetMarks {} => forget_marks::apply(stage, allowed),
         Action::BuildTimeIndex {} => time_index::build(stage, allowed),
+        Action::BuildEntryIndex {} => stage.build_entry_index().map(|()| Done::Already(allowed.committed(0, false))),
         Action::FollowHolds { revision } => erase::adopt_holds(stage, allowed, revision),
         Action::OfficeIsolated { since_us, revision } => lease::mark_isolated(stage, allowed, since_us, revision),
         Action::OfficeBack { revision } => lease::mark_reconnected(stage, allowed, revision),

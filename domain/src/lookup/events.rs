@@ -9,7 +9,7 @@ use crate::store::keys;
 use crate::store::rows::{Rows, Table, expect_intact};
 
 /// Called with each seq and entry. Returning `false` stops the scan.
-type Visit<'a> = dyn FnMut(u64, EventRow) -> bool + 'a;
+pub(crate) type Visit<'a> = dyn FnMut(u64, EventRow) -> bool + 'a;
 
 /// Visits the existing entries in `from..=to`, in ascending order, or descending if `backwards`.
 pub(crate) fn visit<R: Rows>(

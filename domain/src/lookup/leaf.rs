@@ -51,7 +51,7 @@ pub(crate) fn at_time<R: Rows>(rows: &R, shard: ShardId, size: u64, time_us: i64
     Ok(None)
 }
 
-fn recorded<R: Rows>(rows: &R, index: u64) -> Result<Option<Recorded>, R::Error> {
+pub(crate) fn recorded<R: Rows>(rows: &R, index: u64) -> Result<Option<Recorded>, R::Error> {
     let mut found = None;
     rows.scan(Table::Record, &index.to_be_bytes(), &keys::end_of(&[]), false, &mut |key, value| {
         let last = u64::from_be_bytes(key.try_into().expect("record keys are indexes"));

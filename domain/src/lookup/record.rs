@@ -1,6 +1,6 @@
 //! Reads a shard's audit log for workers: every entry, by index, without permission checks.
 
-use std::collections::{BTreeSet, HashMap};
+use std::collections::HashMap;
 
 use bytes::Bytes;
 
@@ -136,38 +136,7 @@ pub fn record<R: Rows>(
     load(rows, shard, locations(rows, from, limit.clamp(1, MAX_PAGE))?, limit_bytes)
 }
 
-/// How many locations one page of [`record_of_rooms`] searches. That takes a few milliseconds.
-const MAX_SEARCHED: usize = 16 * MAX_PAGE;
-
-/// Like [`record`], but does not read the entries that are stored in other rooms than `rooms`. The page always ends
-/// with the last entry that was searched, whatever its room, so that the next page can start after it.
-pub fn record_of_rooms<R: Rows>(
-    rows: &R,
-    shard: ShardId,
-    rooms: &BTreeSet<RoomId>,
-    from: u64,
-    limit_bytes: usize,
-) -> Result<Vec<RecordEntry>, R::Error> {
-    let (mut wanted, mut last) = (Vec::new(), None);
-    for start in (from..from + MAX_SEARCHED as u64).step_by(MAX_PAGE) {
-        let found = locations(rows, start, MAX_PAGE)?;
-        // Entries can be added between two scans, so only a full one can be continued.
-        let is_end = found.len() < MAX_PAGE;
-        for recorded in found {
-            last = None;
-            match recorded {
-                Recorded::InRoom { room, .. } if !rooms.contains(&room) => last = Some(recorded),
-                _ => wanted.push(recorded),
-            }
-        }
-        if is_end || wanted.len() >= MAX_PAGE {
-            break;
-        }
-    }
-    load(rows, shard, wanted.into_iter().chain(last).take(MAX_PAGE).collect(), limit_bytes)
-}
-
-fn load<R: Rows>(
+pub(super) fn load<R: Rows>(
     rows: &R,
     shard: ShardId,
     locations: Vec<Recorded>,
@@ -203,7 +172,7 @@ fn load<R: Rows>(
 }
 
 /// Returns the locations of up to `limit` entries, starting at the index `from`.
-fn locations<R: Rows>(rows: &R, from: u64, limit: usize) -> Result<Vec<Recorded>, R::Error> {
+pub(super) fn locations<R: Rows>(rows: &R, from: u64, limit: usize) -> Result<Vec<Recorded>, R::Error> {
     let mut found = Vec::new();
     rows.scan(Table::Record, &from.to_be_bytes(), &keys::end_of(&[]), false, &mut |key, value| {
         let last = u64::from_be_bytes(key.try_into().expect("record keys are indexes"));

@@ -66,7 +66,7 @@ impl World {
         self.rows.commit(&applied.changes);
         if let MetaOutcome::Refused(refusal) = applied.outcomes[0] {
             let kept = |rows: &MemRows| {
-                let ours = rows.iter().filter(|(table, ..)| *table as u8 >= 16);
+                let ours = rows.iter().filter(|(table, ..)| *table as u8 >= 16 && *table != crate::Table::EntryIndex);
                 ours.map(|(table, key, value)| (table, key.to_vec(), value.clone())).collect::<Vec<_>>()
             };
             assert_eq!(kept(&self.rows), kept(&before), "{refusal:?} changes nothing");

@@ -343,6 +343,21 @@ impl Content {
         self.files.as_deref().and_then(file::files).unwrap_or_default()
     }
 
+    /// Whether encoded content has files or a picture. It is much cheaper than decoding the content.
+    #[inline]
+    pub(crate) fn has_attachments(bytes: &[u8]) -> bool {
+        let mut reader = Reader::new(bytes, "content");
+        while let Ok(number) = reader.u8() {
+            if number == Value::Files as u8 || number == Value::Picture as u8 {
+                return true;
+            }
+            if reader.count(bytes.len()).and_then(|len| reader.take(len)).is_err() {
+                break;
+            }
+        }
+        false
+    }
+
     /// Returns the free-text values, which a user typed and others read.
     pub fn typed(&self) -> impl Iterator<Item = &str> {
         [&self.text, &self.name, &self.topic, &self.reason, &self.reaction, &self.host, &self.url, &self.previews]

@@ -17,15 +17,15 @@ use crate::shard::Shard;
 use crate::store::rows::{MemRows, Table};
 use crate::testkit::{SHARD, command};
 
-struct Run {
-    rows: MemRows,
+pub(super) struct Run {
+    pub(super) rows: MemRows,
     root: [u8; 32],
     outcomes: Vec<Outcome>,
     events: Vec<RoomEvent>,
 }
 
 /// Splits commands into batches, cycling through `sizes`.
-fn batches(commands: &[Command], sizes: &[usize]) -> Vec<Batch> {
+pub(super) fn batches(commands: &[Command], sizes: &[usize]) -> Vec<Batch> {
     let (mut rest, mut sizes) = (commands, sizes.iter().cycle());
     let mut batches = Vec::new();
     while !rest.is_empty() {
@@ -37,7 +37,7 @@ fn batches(commands: &[Command], sizes: &[usize]) -> Vec<Batch> {
 }
 
 /// Applies batches, committing `batches_per_commit` at a time.
-fn run(batches: &[Batch], batches_per_commit: usize, cache_size: usize, reload: bool) -> Run {
+pub(super) fn run(batches: &[Batch], batches_per_commit: usize, cache_size: usize, reload: bool) -> Run {
     let mut rows = MemRows::default();
     let Ok(mut shard) = Shard::load_with_caches(SHARD, &rows, cache_size, cache_size);
     let (mut outcomes, mut events) = (Vec::new(), Vec::new());

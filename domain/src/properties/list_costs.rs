@@ -1,11 +1,9 @@
 //! Checks that the time index changes no list, and makes the cost of a page independent of the user's number of rooms.
 
-use std::cell::Cell;
 use std::convert::Infallible;
 use std::fmt::Debug;
 
-use bytes::Bytes;
-
+use super::counted_rows::CountedRows;
 use super::golden::{golden, rows_of};
 use crate::base::ids::{PersonId, RoomId};
 use crate::level::TIME_INDEX;
@@ -17,43 +15,12 @@ use crate::proposal::command::{Action, Command};
 use crate::proposal::outcome::Outcome;
 use crate::read::{self, Listing, RoomFilter, is_time_index_complete};
 use crate::shard::Shard;
-use crate::store::rows::{MemRows, Rows, Table};
+use crate::store::rows::{MemRows, Table};
 use crate::testkit::{ANN, BOB, CID, SHARD, World, command, named};
 
 const EVERYONE: PersonId = PersonId::SYSTEM;
 const BUILD: Action = Action::BuildTimeIndex {};
 const LISTS: [&str; 7] = ["inbox", "mentions", "followed", "saved", "scheduled", "unacknowledged", "notifications"];
-
-/// Counts lookups, scans and scanned rows, and can hide the index.
-struct CountedRows<'a> {
-    rows: &'a MemRows,
-    use_index: bool,
-    reads: Cell<usize>,
-}
-
-impl Rows for CountedRows<'_> {
-    type Error = Infallible;
-
-    fn get(&self, table: Table, key: &[u8]) -> Result<Option<Bytes>, Infallible> {
-        self.reads.set(self.reads.get() + 1);
-        Ok(self.rows.get(table, key)?.filter(|_| self.use_index || table != Table::TimeIndex))
-    }
-
-    fn scan(
-        &self,
-        table: Table,
-        from: &[u8],
-        to: &[u8],
-        reverse: bool,
-        visit: &mut dyn FnMut(&[u8], &[u8]) -> bool,
-    ) -> Result<(), Infallible> {
-        self.reads.set(self.reads.get() + 1);
-        self.rows.scan(table, from, to, reverse, &mut |key, row| {
-            self.reads.set(self.reads.get() + 1);
-            visit(key, row)
-        })
-    }
-}
 
 type Page = Listing<(Position, String)>;
 
@@ -152,7 +119,7 @@ impl Fixture {
     }
 
     fn rows(&self, use_index: bool) -> CountedRows<'_> {
-        CountedRows { rows: &self.world.rows, use_index, reads: Cell::new(0) }
+        CountedRows::new(&self.world.rows, (!use_index).then_some(Table::TimeIndex))
     }
 
     /// Checks that a page is the same with and without the index. Returns the page and both read counts.

@@ -2,11 +2,14 @@
 
 mod branches;
 mod codecs;
+mod counted_rows;
 mod determinism;
 mod empty_entries;
+mod entry_index;
 mod failover;
 mod fixture;
 pub(crate) mod golden;
+mod history_costs;
 mod homes;
 mod imports;
 mod layout;

@@ -6,9 +6,9 @@ mod numbers;
 mod takes;
 
 use self::numbers::{
-    BUILD_TIME_INDEX, CLAIM_REMINDER, CLEAR_DRAFT, FOLLOW_THREAD, IMPORT_ARCHIVE, IMPORT_EDIT, IMPORT_MEMBER,
-    IMPORT_MESSAGE, IMPORT_PIN, IMPORT_REACTION, IMPORT_ROOM, IMPORT_TOPIC, MARK_MENTION_READ, MARK_REPLIES_READ,
-    MARK_UNREAD, NOTE_LEASE, REMIND, REMIND_NOW, REUSE_ROOM, SAVE, SETTLE_HOOK, UNSAVE,
+    BUILD_ENTRY_INDEX, BUILD_TIME_INDEX, CLAIM_REMINDER, CLEAR_DRAFT, FOLLOW_THREAD, IMPORT_ARCHIVE, IMPORT_EDIT,
+    IMPORT_MEMBER, IMPORT_MESSAGE, IMPORT_PIN, IMPORT_REACTION, IMPORT_ROOM, IMPORT_TOPIC, MARK_MENTION_READ,
+    MARK_REPLIES_READ, MARK_UNREAD, NOTE_LEASE, REMIND, REMIND_NOW, REUSE_ROOM, SAVE, SETTLE_HOOK, UNSAVE,
 };
 pub use self::numbers::{FORGET_MARKS, MARK_READ, SET_NOTIFY};
 use self::takes::{
@@ -242,6 +242,9 @@ actions! {
 
     /// Runs one step of adding the shard's existing data to the time index.
     BuildTimeIndex {} makes nothing as BUILD_TIME_INDEX, takes NOTHING, since 4;
+
+    /// Runs one step of adding the shard's existing entries to the entry index.
+    BuildEntryIndex {} makes nothing as BUILD_ENTRY_INDEX, takes NOTHING, since 5;
 
     /// Reserves a request id in the user's own request scope.
     Claim {

@@ -4,12 +4,14 @@ use std::collections::BTreeSet;
 
 use bytes::Bytes;
 
+use crate::audit_log::record_block::Recorded;
+use crate::audit_log::selector::Selector;
 use crate::base::ids::{FileId, PersonId, RoomId};
 use crate::base::kind::Kind;
 use crate::crypto::envelope::Body;
 use crate::dedup::DedupRow;
 use crate::dedup::request_block::items;
-use crate::lookup::events;
+use crate::lookup::{entry_index, events, leaf};
 use crate::model::content::Content;
 use crate::proposal::outcome::Outcome;
 use crate::store::keys;
@@ -37,6 +39,46 @@ pub fn attached<R: Rows>(
     files: &BTreeSet<FileId>,
     after: Option<&[u8]>,
 ) -> Result<(Vec<Attached>, Option<Bytes>), R::Error> {
+    let (sent, next) = match entry_index::is_entry_index_complete(rows)? {
+        true => (indexed(rows, files)?, None),
+        false => requested(rows, person, files, after)?,
+    };
+    let mut found = Vec::new();
+    for (room, seq) in sent {
+        let Some(row) = events::event(rows, room, seq)? else { continue };
+        let Body::Kept { content, .. } = &row.body else { continue };
+        let content = Content::decode(&content.open()).unwrap_or_default();
+        let attached: Vec<FileId> = content.attached().iter().map(|file| file.id).collect();
+        if attached.iter().any(|file| files.contains(file)) {
+            let was_held = content.is_released() || row.request.scheduled_seq().is_some();
+            found.push(Attached { room, seq, files: attached, was_held });
+        }
+    }
+    Ok((found, next))
+}
+
+/// Messages by room and seq.
+type Candidates = Vec<(RoomId, u64)>;
+
+fn indexed<R: Rows>(rows: &R, files: &BTreeSet<FileId>) -> Result<Candidates, R::Error> {
+    let mut found = BTreeSet::new();
+    for file in files {
+        for index in entry_index::numbers(rows, &Selector::File(*file).encode(), (0, u64::MAX), false, usize::MAX)? {
+            if let Some(Recorded::InRoom { room, seq }) = leaf::recorded(rows, index)? {
+                found.insert((room, seq));
+            }
+        }
+    }
+    Ok(found.into_iter().collect())
+}
+
+/// Returns a page of all the user's messages, for a shard whose entry index is incomplete.
+fn requested<R: Rows>(
+    rows: &R,
+    person: PersonId,
+    files: &BTreeSet<FileId>,
+    after: Option<&[u8]>,
+) -> Result<(Candidates, Option<Bytes>), R::Error> {
     let from = after.map_or_else(|| person.as_bytes().to_vec(), keys::after);
     let (mut sent, mut visited, mut next) = (Vec::new(), 0, None);
     for file in files.iter().filter(|_| after.is_none()) {
@@ -59,39 +101,16 @@ pub fn attached<R: Rows>(
         next = (visited >= MAX_SCANNED_REQUESTS).then(|| Bytes::copy_from_slice(key));
         next.is_none()
     })?;
-    let mut found = Vec::new();
-    for (room, seq) in sent {
-        let Some(row) = events::event(rows, room, seq)? else { continue };
-        let Body::Kept { content, .. } = &row.body else { continue };
-        let content = Content::decode(&content.open()).unwrap_or_default();
-        let attached: Vec<FileId> = content.attached().iter().map(|file| file.id).collect();
-        if attached.iter().any(|file| files.contains(file)) {
-            let was_held = content.is_released() || row.request.scheduled_seq().is_some();
-            found.push(Attached { room, seq, files: attached, was_held });
-        }
-    }
-    Ok((found, next))
+    Ok((sent, next))
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::model::file::{File, FileKey, files_text};
+
     use crate::model::room::Role;
     use crate::proposal::command::{Action, Command};
-    use crate::testkit::{ANN, BOB, ROOM, World, command};
-
-    fn with_file(id: u8) -> Content {
-        let file = File {
-            id: FileId::from_bytes([id; 16]),
-            key: FileKey([1; 32]),
-            sha256: [2; 32],
-            bytes: 5,
-            media_type: "text/plain".to_owned(),
-            name: "plan.txt".to_owned(),
-        };
-        Content { files: Some(files_text(&[file])), ..Content::text("the plan") }
-    }
+    use crate::testkit::{ANN, BOB, ROOM, World, command, with_file};
 
     #[test]
     fn attachments_are_found_unless_their_message_was_erased() {

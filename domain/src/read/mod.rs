@@ -69,9 +69,11 @@ pub use threads::{ThreadPage, ThreadView, thread};
 pub use unread::{Unread, unread, unread_all};
 pub use unread_summary::{UnreadRoom, UnreadSummary, unread_summary};
 
+pub use crate::lookup::entry_index::is_entry_index_complete;
 pub use crate::lookup::leaf::{self, Leaf, leaf};
 pub use crate::lookup::listing::Listing;
 pub use crate::lookup::record::{self, OpaqueEntry, RecordEntry, cursors, record, record_root, record_size};
+pub use crate::lookup::selection::selected;
 pub use crate::model::time_index::is_time_index_complete;
 
 use crate::audit_log::head::Head;

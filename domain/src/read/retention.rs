@@ -13,6 +13,7 @@ use crate::base::kind::Kind;
 use crate::crypto::envelope::Body;
 use crate::level::GOVERNED_CONTENT;
 use crate::limits::MAX_ERASED;
+use crate::lookup::entry_index;
 use crate::lookup::events;
 use crate::lookup::listing::{Listing, ids_after};
 use crate::meta::compliance::audit::{self, ResolvedExtent};
@@ -197,7 +198,7 @@ pub fn erasable_by_author<R: Rows>(
     let (holds, mut found, mut candidates, mut left) =
         (views(rows, room, holds)?, Erasable::default(), Vec::new(), MAX_VISITED_ENTRIES);
     let (mut spent, mut by_request) = (0, BTreeMap::new());
-    events::visit(rows, room, (after + 1, u64::MAX), false, &mut |seq, row| {
+    entry_index::visit_user(rows, room, person, after + 1, &mut |seq, row| {
         left -= 1;
         let theirs = labels::author(&row) == person && is_user_content(room, &row) && !labels::is_unattributed(&row);
         let erased_by = matches!(row.body, Body::Erased(_)).then_some(row.changed_by);
@@ -258,6 +259,8 @@ pub struct Due {
     pub changed: u64,
     /// Every entry up to this seq is in `seqs` or has nothing left to expire.
     pub done: u64,
+    /// Whether an entry stays although it is older than the shortest period. Every later scan then starts before it.
+    pub has_kept: bool,
     /// The seq after which to continue immediately, or `None` if all entries that are old enough were scanned.
     pub next: Option<u64>,
     /// When the next entry expires, in microseconds UTC.
@@ -298,7 +301,7 @@ pub fn due<R: Rows>(
     let with_labels = erases_labels(rows)?;
     let after = after.max(audit::expired(rows, room, with_labels)?);
     let mut due = Due { done: after, next_us: i64::MAX, oldest_us: i64::MAX, ..Due::default() };
-    let mut kept = false;
+
     let state = if with_labels { super::room(rows, room)? } else { None };
     let imported_seq = if shortest_us == i64::MAX { 0 } else { last_imported(rows, room)? };
     events::visit(rows, room, (after + 1, u64::MAX), false, &mut |seq, row| {
@@ -327,12 +330,12 @@ pub fn due<R: Rows>(
             match ends_us <= now_us {
                 true => old.push((seq, row)),
                 false => {
-                    kept = true;
+                    due.has_kept = true;
                     due.next_us = due.next_us.min(ends_us);
                 }
             }
         }
-        due.done = if kept { due.done } else { seq };
+        due.done = if due.has_kept { due.done } else { seq };
         let has_budget = left > 0 && old.len() < MAX_ERASED;
         due.next = (!has_budget).then_some(seq);
         has_budget
@@ -360,6 +363,7 @@ pub fn due<R: Rows>(
             }
             let in_use = state.as_ref().filter(|_| entry == 1).map(|state| labels::in_use(state, entry, &row));
             if held || ends_us > now_us {
+                due.has_kept = true;
                 due.done = due.done.min(seq - 1);
                 due.next_us = if held { due.next_us } else { due.next_us.min(ends_us) };
             } else if let Some(in_use) = in_use.filter(|content| *content != Content::default()) {

@@ -1,17 +1,18 @@
 //! The messages of a room that have files.
 
 use super::{Scan, current};
+use crate::audit_log::selector::Selector;
 use crate::base::ids::{PersonId, RoomId};
 use crate::base::refusal::Refusal;
 use crate::limits::MAX_PAGE_BYTES;
-use crate::lookup::events;
+use crate::lookup::entry_index;
+
 use crate::model::content::Content;
 use crate::model::entry::Entry;
 use crate::model::visible_ranges::VisibleRanges;
 use crate::store::rows::Rows;
 
-/// The maximum number of bytes of entries that one read visits, about 10,000 short messages. There is no index, so
-/// files that were sent with any release are found.
+/// The maximum number of bytes of entries that one read visits, about 10,000 short messages.
 const MAX_VISITED_BYTES: usize = 4 << 20;
 
 /// Returns up to `limit` of the newest messages with files below `before` that a member may see, with edits applied.
@@ -32,7 +33,7 @@ pub fn with_files<R: Rows>(
     if first > last {
         return Ok(Ok(page));
     }
-    events::visit(rows, room, (first, last), true, &mut |seq, row| {
+    entry_index::visit(rows, room, Selector::AttachmentsIn(room), (first, last), true, &mut |seq, row| {
         visited += row.max_encoded_len();
         let has_files = || Content::decode(&row.entry(seq, false).content).is_ok_and(|content| content.files.is_some());
         found.extend((member.sees(seq) && has_files()).then_some(seq));

@@ -84,6 +84,7 @@ pub fn authorize(actor: PersonId, action: &Action, facts: &Facts<'_>) -> Result<
         | Action::SetPolicy { .. }
         | Action::FollowHolds { .. }
         | Action::ForgetMarks {}
+        | Action::BuildEntryIndex {}
         | Action::BuildTimeIndex {} => Ok(RuleId::ClusterKeepsItself),
         Action::OfficeIsolated { .. }
         | Action::OfficeBack { .. }

@@ -3,6 +3,7 @@
 //! A block of entries always ends with its batch, so that replicas write the same rows however they group batches into
 //! commits.
 
+mod entry_index;
 mod leaves;
 mod record_erasure;
 mod room_blocks;
@@ -17,7 +18,7 @@ use crate::audit_log::head::Head;
 use crate::audit_log::record::Header;
 use crate::audit_log::record_block::RecordBlock;
 use crate::base::ids::{PersonId, RequestId, RoomId, ShardId};
-use crate::crypto::envelope::{Commitment, Envelope, Salt, commit_all};
+use crate::crypto::envelope::{Body, Commitment, Envelope, Salt, commit_all};
 use crate::crypto::tree::Hash;
 use crate::dedup::DedupRow;
 use crate::dedup::requests::{Owner, OwnerCache, Requests};
@@ -87,6 +88,8 @@ pub(crate) struct WarmState {
     rooms: Cache<RoomId, CachedRoom>,
     members: Cache<(RoomId, PersonId), CachedRow<Member>>,
     owner_cache: OwnerCache,
+    /// The span that was last written to the entry index for each room and user.
+    spans: Cache<(RoomId, PersonId), u64>,
     /// Empty between commits, and kept so that its memory is reused.
     blocks: RoomBlocks,
     requests: Requests,
@@ -100,6 +103,7 @@ pub(crate) struct WarmState {
 impl WarmState {
     /// Starts with empty caches, whose capacities are `rooms` and `members`.
     pub(crate) fn new(head: Head, tail: Vec<Hash>, rooms: usize, members: usize) -> Self {
+        let spans = Cache::new(members / 4);
         let (rooms, owner_cache, members) = (Cache::new(rooms), Cache::new(members), Cache::new(members));
         Self {
             head,
@@ -109,6 +113,7 @@ impl WarmState {
             rooms,
             members,
             owner_cache,
+            spans,
             blocks: RoomBlocks::default(),
             requests: Requests::default(),
             record: RecordBlock::default(),
@@ -329,23 +334,28 @@ impl<'a> Stage<'a> {
         let WarmState { blocks, record, .. } = &mut *self.warm;
         let position = blocks.push(number, seq, row, |room| record.add_room(room));
         record.push_in_room(position, seq);
-        self.push_leaf(&row.header(self.shard, room.id, seq), commitment);
+        let content = match &row.body {
+            Body::Kept { content, .. } => &content.bytes[..],
+            Body::Erased(_) => &[],
+        };
+        self.push_leaf(&row.header(self.shard, room.id, seq), commitment, content);
         self.updates.push(self.at, seq, row);
     }
 
     /// Appends an audit log entry that belongs to no room.
     pub(crate) fn record(&mut self, header: &Header, commitment: &Commitment, salt: &Salt, content: &Envelope) {
         self.warm.record.push_inline(header, salt, content);
-        self.push_leaf(header, commitment);
+        self.push_leaf(header, commitment, &[]);
     }
 
     /// Like [`Stage::record`], but stores only the commitment instead of the content.
     pub(crate) fn record_withheld(&mut self, header: &Header, commitment: &Commitment) {
         self.warm.record.push_withheld(header, commitment);
-        self.push_leaf(header, commitment);
+        self.push_leaf(header, commitment, &[]);
     }
 
-    fn push_leaf(&mut self, header: &Header, commitment: &Commitment) {
+    fn push_leaf(&mut self, header: &Header, commitment: &Commitment, content: &[u8]) {
+        self.index_entry(header, content);
         let WarmState { head, leaves, .. } = &mut *self.warm;
         head.last_us = header.time_us;
         head.size += 1;
@@ -404,6 +414,7 @@ impl<'a> Stage<'a> {
         }
         warm.rooms.trim();
         warm.members.trim();
+        warm.spans.trim();
         changes.put_new(Table::Head, keys::SINGLE, |out| warm.head.encode_to(out));
         (changes.finish(), self.updates, self.erased)
     }

@@ -64,6 +64,7 @@ impl Table {
                 | Self::Quarantine
                 | Self::LinkPreview
                 | Self::HookDelivery
+                | Self::EntryIndex
                 | Self::Branch
                 | Self::NewestBranch
                 | Self::Saved
@@ -278,6 +279,8 @@ tables! {
     Import = 149,
     /// room, seq, index -> a marker: the `hook_sent` entries that list an entry of a room.
     HookDelivery = 165,
+    /// selector, index or seq -> a marker: the entries of a kind, room, user or file. One more row tracks the build.
+    EntryIndex = 166,
 }
 
 /// A read-only view of the committed rows.

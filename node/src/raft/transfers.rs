@@ -75,6 +75,11 @@ impl Transfers {
         self.sending.passed.load(Ordering::Relaxed)
     }
 
+    /// Waits until the rate limit for snapshots allows sending `bytes`.
+    pub async fn pace_sending(&self, bytes: usize) {
+        self.sending.pass(bytes).await;
+    }
+
     /// Returns the total snapshot bytes received, including those that were never installed.
     pub fn received_bytes(&self) -> u64 {
         self.receiving.passed.load(Ordering::Relaxed)

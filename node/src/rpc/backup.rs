@@ -3,11 +3,13 @@
 use std::{pin::Pin, sync::Arc, time::Duration};
 
 use futures_util::{Stream, stream};
+use hansard_domain::ShardId;
 use hansard_domain::level::ENCRYPTED_BACKUPS;
 use hansard_proto::{
     cluster::v1::{self as wire, backup_service_server::BackupService},
     convert::bytes,
 };
+use hansard_runtime::net::Role;
 use hansard_storage::{BackupKey, KEY_BYTES};
 use tokio::{
     sync::{Semaphore, mpsc},
@@ -17,6 +19,8 @@ use tokio_stream::wrappers::ReceiverStream;
 use tonic::{Request, Response, Status};
 
 use super::{caller_levels, handshake, params::shard_id, replicas, residency};
+use crate::error::HandshakeError;
+use crate::raft::service::Stores;
 use crate::{backup_barrier, member::older_programs::ProgramRole, raft::blocking::blocking, state::Node};
 
 const READ_AHEAD_CHUNKS: usize = 4;
@@ -54,6 +58,17 @@ impl Backup {
         handshake::worker(request.extensions(), &self.node)?;
         caller_levels::note_worker(&self.node, request, ProgramRole::Backup);
         Ok(())
+    }
+
+    /// Admits a node of this cluster that may store the shard.
+    fn admit_repair(&self, request: &Request<wire::ReadRowsRequest>, shard: ShardId) -> Result<(), Status> {
+        let (member, wire::ReadRowsRequest { cluster, node, .. }) = (&self.node.member, request.get_ref());
+        handshake::role(request.extensions(), Role::Node)?;
+        member.binding.admit(cluster)?;
+        if member.has_retired(*node) {
+            return Err(HandshakeError::Retired { node: *node }.into());
+        }
+        residency::admit_node(request.extensions(), &self.node, *node, shard)
     }
 }
 
@@ -131,9 +146,13 @@ impl BackupService for Backup {
         &self,
         request: Request<wire::ReadRowsRequest>,
     ) -> Result<Response<Self::ReadRowsStream>, Status> {
-        self.admit(&request)?;
-        let shard = shard_id(&request.get_ref().shard)?;
-        residency::admit_reader(request.extensions(), &self.node, shard)?;
+        let (shard, is_repair) = (shard_id(&request.get_ref().shard)?, !request.get_ref().cluster.is_empty());
+        if is_repair {
+            self.admit_repair(&request, shard)?;
+        } else {
+            self.admit(&request)?;
+            residency::admit_reader(request.extensions(), &self.node, shard)?;
+        }
         let replica = replicas::serving(&self.node, shard)?;
         let full = |_| {
             Status::resource_exhausted(format!(
@@ -144,17 +163,22 @@ impl BackupService for Backup {
         let unreadable =
             |error: &dyn std::fmt::Display| Status::unavailable(format!("cannot read from storage: {error}"));
         let mut reader = blocking(|| replica.store().snapshot()).map_err(|error| unreadable(&error))?;
+        let (level, transfers) = (replica.store().level(), self.node.member.host.transfers());
         let (sender, chunks) = mpsc::channel(READ_AHEAD_CHUNKS);
         tokio::spawn(async move {
             let (_reading, mut deadline) = (reading, Instant::now() + MAX_READER_LAG);
             loop {
                 let next = match blocking(|| reader.next_chunk()) {
-                    Ok(Some(chunk)) => Ok(wire::ReadRowsResponse { chunk }),
+                    Ok(Some(chunk)) => Ok(wire::ReadRowsResponse { chunk, level }),
                     Ok(None) => return,
                     Err(error) => Err(unreadable(&error)),
                 };
                 let is_last = next.is_err();
                 let bytes = next.as_ref().map_or(0, |sent: &wire::ReadRowsResponse| sent.chunk.len() as u64);
+                if is_repair {
+                    transfers.pace_sending(bytes as usize).await;
+                    deadline = Instant::now() + MAX_READER_LAG;
+                }
                 match timeout_at(deadline, sender.send(next)).await {
                     Ok(Ok(())) if !is_last => {
                         // The credit is capped, so that a fast start does not let a reader pin the snapshot for long.
@@ -191,7 +215,7 @@ impl BackupService for Backup {
                 if next > end {
                     return Ok(None);
                 }
-                let page = blocking(|| replica.store().log().read(next, end + 1, LOG_PAGE_BYTES));
+                let page = blocking(|| replica.store().log().for_reader().read(next, end + 1, LOG_PAGE_BYTES));
                 let page = page.map_err(|error| Status::unavailable(error.to_string()))?;
                 if page.first().is_none_or(|first| first.index != next) {
                     return Err(Status::out_of_range(format!("entry {next} has been purged from the log")));

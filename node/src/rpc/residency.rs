@@ -40,6 +40,17 @@ pub(super) fn admit_reader(extensions: &Extensions, node: &Node, shard: ShardId)
     )))
 }
 
+/// Refuses the node `id` if it may not store a shard. With TLS, only its certificate shows its site.
+pub(super) fn admit_node(extensions: &Extensions, node: &Node, id: u64, shard: ShardId) -> Result<(), Status> {
+    let is_allowed = node.member.view().is_some_and(|view| {
+        let Some(caller) = view.nodes.get(&id) else { return false };
+        let is_plaintext = extensions.get::<PeerInfo>().is_some_and(|peer| !peer.encrypted);
+        let site = if is_plaintext { Some(caller.info.site.as_str()) } else { office(extensions) };
+        shard == ShardId::META || view.place_or_forming(shard).is_some_and(|place| is_inside(place, site))
+    });
+    is_allowed.then_some(()).ok_or_else(|| Status::permission_denied(format!("node {id} may not store shard {shard}")))
+}
+
 fn office(extensions: &Extensions) -> Option<&str> {
     extensions.get::<PeerInfo>()?.office.as_deref()
 }

@@ -4,8 +4,8 @@ use std::{collections::BTreeSet, sync::Arc, time::Duration};
 
 use hansard_domain::{Action, Content, PersonId, RequestId, RoomId, Visibility, limits::SLOTS};
 use hansard_proto::cluster::v1::{
-    AddShards, Claim, ReplicasRequest, Status, node_call::Call, node_reply::Outcome, operate::Command,
-    peer_service_client::PeerServiceClient,
+    AddShards, Claim, ReadRowsRequest, ReplicasRequest, Status, backup_service_client::BackupServiceClient,
+    node_call::Call, node_reply::Outcome, operate::Command, peer_service_client::PeerServiceClient,
 };
 use hansard_proto::status::{has_reason, retry_after};
 use hansard_runtime::net::{Role, TcpTransport, channel};
@@ -114,5 +114,35 @@ async fn new_room_waits_for_the_confined_shard_of_its_site() {
     cluster.wait_applied().await;
     assert_eq!(claim(2, "boston", None).await, None, "this router does not know the shard yet");
     assert_eq!(claim(2, "boston", Some(SLOTS as u32)).await, Some(SLOTS as u64 + 1));
+    cluster.shutdown().await;
+}
+
+// Promise confined-stays-inside.
+#[tokio::test(flavor = "multi_thread", worker_threads = 4)]
+async fn repair_fetches_a_confined_shard_only_inside_its_sites() {
+    let mut cluster = Cluster::start(3).await;
+    let confined = ["boston", "denver", "bangalore"].map(str::to_owned).into();
+    let before = status(&cluster, 0).shards;
+    Router::new(&cluster)
+        .operate(Command::AddShards(AddShards { count: 1, confined, ..AddShards::default() }))
+        .await
+        .unwrap();
+    eventually("the shard is open", || status(&cluster, 0).shards.len() > before.len()).await;
+    let outside = cluster.add_at("paris").await;
+    eventually("the new node is listed", || status(&cluster, 0).nodes.len() == 4).await;
+    let now = status(&cluster, 0);
+    let added = now.shards.iter().find(|shard| before.iter().all(|old| old.shard != shard.shard)).unwrap();
+    let mut client =
+        BackupServiceClient::new(channel(Arc::new(TcpTransport), &cluster.address(0), None, Role::Node).unwrap());
+    let denied = Some(tonic::Code::PermissionDenied);
+    for (shard, node, expected) in [
+        (added, cluster.id(1), None),
+        (added, cluster.id(outside), denied),
+        (&before[1], cluster.id(outside), None),
+        (&before[1], 7, denied),
+    ] {
+        let request = ReadRowsRequest { shard: shard.shard.clone(), cluster: now.cluster.clone(), node };
+        assert_eq!(client.read_rows(request).await.err().map(|status| status.code()), expected);
+    }
     cluster.shutdown().await;
 }

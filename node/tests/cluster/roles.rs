@@ -6,7 +6,9 @@ use std::{path::Path, sync::Arc};
 use hansard_domain::ShardId;
 use hansard_node::{NodeConfig, Seams, run};
 use hansard_proto::{
-    cluster::v1::{self as wire, node_call, peer_service_client::PeerServiceClient},
+    cluster::v1::{
+        self as wire, backup_service_client::BackupServiceClient, node_call, peer_service_client::PeerServiceClient,
+    },
     status,
 };
 use hansard_runtime::{
@@ -81,6 +83,20 @@ async fn certificate_role_decides_which_services_are_allowed() {
     let as_router = channel(Arc::new(TcpTransport), &addresses[0], Some(router.clone()), Role::Node).unwrap();
     let replayed = PeerServiceClient::new(as_router).replay_lost(wire::ReplayLostRequest::default()).await;
     assert_eq!(replayed.err().map(|status| status.code()), denied);
+
+    let cluster = nodes[0].inspector().report().unwrap().cluster.unwrap().cluster;
+    let fetch_for_repair = async |tls: Arc<Tls>| {
+        let channel = channel(Arc::new(TcpTransport), &addresses[0], Some(tls), Role::Node).unwrap();
+        let request = wire::ReadRowsRequest {
+            shard: ShardId::META.as_bytes().to_vec().into(),
+            cluster: cluster.clone(),
+            node: nodes[1].id,
+        };
+        BackupServiceClient::new(channel).read_rows(request).await.err().map(|status| status.code())
+    };
+    assert_eq!(fetch_for_repair(node.clone()).await, None);
+    assert_eq!(fetch_for_repair(router.clone()).await, denied);
+    assert_eq!(fetch_for_repair(load("worker", Role::Worker)).await, denied);
 
     let greet = async |tls: Arc<Tls>| {
         let channel = channel(Arc::new(TcpTransport), &addresses[0], Some(tls), Role::Node).unwrap();

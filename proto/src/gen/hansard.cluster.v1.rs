@@ -9559,9 +9559,12 @@ pub struct FollowRecordRequest {
     /// instead of refusing.
     #[prost(bool, tag = "30")]
     pub without_content: bool,
-    /// The ids of the only rooms that the caller needs. The node may omit the entries of other rooms.
-    #[prost(bytes = "bytes", repeated, tag = "31")]
-    pub rooms: ::prost::alloc::vec::Vec<::prost::bytes::Bytes>,
+    /// The encoded sets of entries that the caller needs, or none for all. The node may omit other entries.
+    #[prost(bytes = "bytes", repeated, tag = "32")]
+    pub selectors: ::prost::alloc::vec::Vec<::prost::bytes::Bytes>,
+    /// A replica with fewer entries than this omits none, because it may not know all of a user's rooms yet.
+    #[prost(uint64, tag = "33")]
+    pub select_from_size: u64,
 }
 impl ::prost::Name for FollowRecordRequest {
     const NAME: &'static str = "FollowRecordRequest";
@@ -13365,6 +13368,12 @@ pub struct ReadRowsRequest {
     /// The shard's id, 16 bytes.
     #[prost(bytes = "bytes", tag = "1")]
     pub shard: ::prost::bytes::Bytes,
+    /// Set only by a node that repairs its replica: its cluster's id, 16 bytes.
+    #[prost(bytes = "bytes", tag = "2")]
+    pub cluster: ::prost::bytes::Bytes,
+    /// With `cluster`: the calling node's id.
+    #[prost(uint64, tag = "3")]
+    pub node: u64,
 }
 impl ::prost::Name for ReadRowsRequest {
     const NAME: &'static str = "ReadRowsRequest";
@@ -13382,6 +13391,9 @@ pub struct ReadRowsResponse {
     /// The next chunk. The first chunk has the Raft log position of the rows.
     #[prost(bytes = "bytes", tag = "1")]
     pub chunk: ::prost::bytes::Bytes,
+    /// The feature level of the rows.
+    #[prost(uint64, tag = "2")]
+    pub level: u64,
 }
 impl ::prost::Name for ReadRowsResponse {
     const NAME: &'static str = "ReadRowsResponse";

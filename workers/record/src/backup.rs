@@ -258,7 +258,7 @@ impl Record {
         loop {
             let address = self.reader(shard, tries).await?;
             let mut client = self.backup_client(&address)?;
-            let request = client.read_rows(wire::ReadRowsRequest { shard: bytes(shard) });
+            let request = client.read_rows(wire::ReadRowsRequest { shard: bytes(shard), ..Default::default() });
             let (is_busy, error) = match tokio::time::timeout(RESPONSE_TIMEOUT, request).await {
                 Ok(Ok(chunks)) => return Ok(ShardRows { address, chunks: chunks.into_inner() }),
                 Ok(Err(status)) => (status.code() == Code::ResourceExhausted, status_error(&address, &status)),

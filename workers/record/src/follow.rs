@@ -3,7 +3,7 @@
 use std::ops::Range;
 use std::time::Duration;
 
-use hansard_domain::ids::RoomId;
+use hansard_domain::Selector;
 use hansard_domain::read::{OpaqueEntry, RecordEntry};
 use hansard_domain::{CodecError, ShardId};
 use hansard_proto::cluster::v1 as wire;
@@ -20,8 +20,9 @@ pub struct Follow {
     record: Record,
     shard: ShardId,
     next: u64,
-    /// The only rooms whose entries are needed, or none for all.
-    rooms: Vec<RoomId>,
+    /// The entries that are needed, or none for all.
+    selectors: Vec<Selector>,
+    select_from_size: u64,
     feed: Option<(String, Streaming<wire::FollowRecordResponse>)>,
     /// The number of consecutive failures. Each failure selects the next replica.
     failures: usize,
@@ -48,7 +49,8 @@ impl Record {
             record: self.clone(),
             shard,
             next: from,
-            rooms: Vec::new(),
+            selectors: Vec::new(),
+            select_from_size: 0,
             feed: None,
             failures: 0,
             failover_term: self.shared.failover_term(shard),
@@ -57,14 +59,15 @@ impl Record {
 }
 
 impl Entries {
+    /// See [`Follow::select`].
+    #[must_use]
+    pub fn select(self, selectors: Vec<Selector>) -> Self {
+        Self { follow: self.follow.select(selectors, self.remaining.end), ..self }
+    }
+
     /// Waits for the next entry. Returns `None` at the end of the range.
     pub async fn next(&mut self) -> Result<Option<RecordEntry>, RecordError> {
-        while !self.remaining.is_empty() {
-            let Some(entry) = self.batch.next() else {
-                self.batch = self.follow.next_opaque().await?.into_iter();
-                continue;
-            };
-            self.remaining.start += 1;
+        while let Some(entry) = self.next_opaque().await? {
             let (shard, index) = (entry.shard, entry.index);
             let entry =
                 if self.follow.record.shared.any_kind { entry.interpret_known() } else { entry.interpret().map(Some) };
@@ -74,16 +77,28 @@ impl Entries {
         }
         Ok(None)
     }
+
+    /// Like [`Entries::next`], but also returns the entry kinds of later releases.
+    pub async fn next_opaque(&mut self) -> Result<Option<OpaqueEntry>, RecordError> {
+        while !self.remaining.is_empty() {
+            if let Some(entry) = self.batch.next() {
+                self.remaining.start = entry.index + 1;
+                return Ok(Some(entry).filter(|entry| entry.index < self.remaining.end));
+            }
+            self.batch = self.follow.next_opaque().await?.into_iter();
+        }
+        Ok(None)
+    }
 }
 
 impl Follow {
-    /// Lets the nodes omit the entries of other rooms than these, so the indexes can have holes. Some of those entries
-    /// still arrive. Without rooms, all entries are needed.
+    /// Lets the nodes omit the entries that no selector covers, so the indexes can have holes. Some of those entries
+    /// still arrive. Without selectors, all entries are needed. [`Selector::User`] is complete only below `size`.
     #[must_use]
-    pub fn of_rooms(self, rooms: Vec<RoomId>) -> Self {
+    pub fn select(self, selectors: Vec<Selector>, size: u64) -> Self {
         /// Keeps the request small.
-        const MAX_ROOMS: usize = 10_000;
-        if rooms.len() > MAX_ROOMS { self } else { Self { rooms, ..self } }
+        const MAX_SELECTORS: usize = 10_000;
+        if selectors.len() > MAX_SELECTORS { self } else { Self { selectors, select_from_size: size, ..self } }
     }
 
     /// Waits for the next entries, and returns them in order and without holes. Cancel safe.
@@ -137,7 +152,7 @@ impl Follow {
             let mut index = self.next;
             for bytes in &response.entries {
                 let entry = OpaqueEntry::decode(bytes).map_err(|error| broken(index, error.to_string()))?;
-                if !self.rooms.is_empty() {
+                if !self.selectors.is_empty() {
                     index = index.max(entry.index);
                 }
                 if (entry.shard, entry.index) != (self.shard, index) {
@@ -177,7 +192,8 @@ impl Follow {
             shard: hansard_proto::convert::bytes(self.shard),
             from: self.next,
             without_content: self.record.without_content,
-            rooms: self.rooms.iter().map(|room| hansard_proto::convert::bytes(*room)).collect(),
+            selectors: self.selectors.iter().map(|selector| selector.encode().into()).collect(),
+            select_from_size: self.select_from_size,
         };
         let mut client = shared.connect(&address)?;
         match tokio::time::timeout(IDLE_TIMEOUT, client.follow_record(request)).await {

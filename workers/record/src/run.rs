@@ -4,8 +4,8 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
+use hansard_domain::Selector;
 use hansard_domain::ShardId;
-use hansard_domain::ids::RoomId;
 use hansard_domain::read::RecordEntry;
 use tokio::sync::watch;
 use tokio::task::JoinSet;
@@ -28,8 +28,8 @@ pub trait Worker: Send + Sync + 'static {
         true
     }
 
-    /// The only rooms whose entries the worker needs, or none for all. See [`crate::Follow::of_rooms`].
-    fn rooms(&self) -> Vec<RoomId> {
+    /// The entries that the worker needs, or none for all. See [`crate::Follow::select`].
+    fn selectors(&self) -> Vec<Selector> {
         Vec::new()
     }
 
@@ -137,7 +137,7 @@ async fn run_shard(
     }
     let done = watch::Sender::new(from);
     let work = async {
-        let mut follow = record.follow(shard, from).of_rooms(worker.rooms());
+        let mut follow = record.follow(shard, from).select(worker.selectors(), end.unwrap_or(0));
         while end.is_none_or(|end| *done.borrow() < end) {
             let mut entries = follow.next_or_heartbeat().await?;
             let Some(last) = entries.last() else {
@@ -148,6 +148,8 @@ async fn run_shard(
             entries.retain(|entry| entry.header.index < next);
             worker.process(shard, entries).await?;
             done.send_replace(next);
+            // A worker that is behind never waits for its feed, and would otherwise not save its cursor.
+            tokio::task::yield_now().await;
         }
         Ok::<(), RecordError>(())
     };

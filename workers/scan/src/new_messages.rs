@@ -5,8 +5,8 @@ use std::convert::Infallible;
 use std::sync::Arc;
 use std::time::Duration;
 
-use hansard_domain::ShardId;
 use hansard_domain::part::Part;
+use hansard_domain::{Selector, ShardId};
 use hansard_record::{RecordError, SHARD_POLL_INTERVAL};
 use tokio::task::JoinSet;
 use tokio::time::{MissedTickBehavior, interval, sleep};
@@ -48,7 +48,7 @@ pub(crate) async fn follow(file_scanner: &Arc<FileScanner>, part: Part) -> Resul
 /// resumes there.
 async fn follow_shard(file_scanner: Arc<FileScanner>, shard: ShardId) -> Result<Infallible, RecordError> {
     let mut next = file_scanner.record.cursor(&file_scanner.name, shard).await?.unwrap_or(0);
-    let mut follow = file_scanner.record.follow(shard, next);
+    let mut follow = file_scanner.record.follow(shard, next).select(vec![Selector::Attachments], 0);
     let (mut waiting, mut scans) = (BTreeSet::new(), JoinSet::new());
     let (mut save_timer, mut saved) = (interval(SAVE_INTERVAL), None);
     save_timer.set_missed_tick_behavior(MissedTickBehavior::Delay);

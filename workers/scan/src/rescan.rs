@@ -4,8 +4,8 @@
 use std::convert::Infallible;
 use std::time::Duration;
 
-use hansard_domain::ShardId;
 use hansard_domain::part::Part;
+use hansard_domain::{Selector, ShardId};
 use hansard_record::{Record, RecordError, ShardInfo};
 use hansard_runtime::Clock;
 use tokio::time::sleep;
@@ -44,7 +44,7 @@ async fn round(file_scanner: &FileScanner, part: Part, since_us: i64) -> Result<
     for ShardInfo { id: shard, .. } in shards {
         let end = file_scanner.record.size(shard).await?;
         let mut next = first_since(&file_scanner.record, shard, end, since_us).await?;
-        let mut follow = file_scanner.record.follow(shard, next);
+        let mut follow = file_scanner.record.follow(shard, next).select(vec![Selector::Attachments], 0);
         while next < end {
             for entry in follow.next().await? {
                 next = entry.header.index + 1;

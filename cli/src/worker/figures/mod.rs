@@ -12,7 +12,7 @@ use clap::Args;
 use hansard_domain::meta::compliance::policy::Zone;
 use hansard_domain::meta::identity::{Attribute, Attributes};
 use hansard_domain::read::RecordEntry;
-use hansard_domain::{Content, Kind, PersonId, RoomId, ShardId, Visibility};
+use hansard_domain::{Content, Kind, PersonId, RoomId, Selector, ShardId, Visibility};
 use hansard_export::people::Directory;
 use hansard_record::quiet::local_time;
 use hansard_record::{ExportNote, Record};
@@ -165,7 +165,9 @@ async fn count(record: &Record, month: Month, read: &std::cell::Cell<u64>) -> Re
     let directory = directory::read_until(record, month.until_us).await?;
     let mut tally = MonthTally { month, directory: &directory, dm_members: HashMap::new(), messages: HashMap::new() };
     for shard in record.shards().await?.into_iter().filter(|shard| *shard != ShardId::META) {
-        let (size, mut follow, mut next) = (record.size(shard).await?, record.without_content().follow(shard, 0), 0);
+        let (size, mut next) = (record.size(shard).await?, 0);
+        let selectors = vec![Selector::Kind(Kind::RoomCreated), Selector::Since(month.from_us)];
+        let mut follow = record.without_content().follow(shard, 0).select(selectors, size);
         while next < size {
             for entry in follow.next().await? {
                 next = if entry.header.time_us < month.until_us { entry.header.index + 1 } else { size };

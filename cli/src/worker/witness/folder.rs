@@ -3,11 +3,10 @@
 use anyhow::{Context, Result};
 use bytes::Bytes;
 use hansard_domain::ShardId;
-use hansard_domain::read::OpaqueEntry;
 use hansard_domain::tree::Hash;
 use hansard_evidence::{History, Origin, Tile, new_tiles, push_entry};
 use hansard_objects::{Credentials, Location, Objects, ObjectsError};
-use hansard_record::{Record, Run};
+use hansard_record::{Entries, Record, Run};
 
 use super::extension::Extension;
 use crate::exit::Failure;
@@ -32,8 +31,11 @@ impl Folder {
 
     pub(super) async fn store(&self, record: &Record, extension: &Extension<'_>) -> Result<()> {
         let prefix = prefix_of(&extension.origin);
-        for tile in new_tiles(extension.old, extension.size) {
-            self.put(record, &prefix, extension.origin.shard, tile).await?;
+        let (shard, tiles) = (extension.origin.shard, new_tiles(extension.old, extension.size));
+        // One feed serves all tiles, because a node reads far ahead for each feed.
+        let mut entries = record.entries(shard, tiles.first().map_or(0, |tile| tile.subtrees().1)..extension.size);
+        for tile in tiles {
+            self.put(record, &prefix, shard, tile, &mut entries).await?;
         }
         let keys: String = extension.keys.iter().map(|key| format!("{key}\n")).collect();
         self.0.replace(&format!("{prefix}/keys"), keys.into()).await?;
@@ -42,11 +44,18 @@ impl Folder {
         Ok(self.0.replace(&format!("{prefix}/checkpoint"), note).await?)
     }
 
-    async fn put(&self, record: &Record, prefix: &str, shard: ShardId, tile: Tile) -> Result<()> {
+    async fn put(
+        &self,
+        record: &Record,
+        prefix: &str,
+        shard: ShardId,
+        tile: Tile,
+        entries: &mut Entries,
+    ) -> Result<()> {
         let (height, first) = tile.subtrees();
         let hashes = record.tree(shard, &[Run { height, first, count: tile.width as u32 }]).await?;
         if tile.level == 0 {
-            let bundle = entries(record, shard, first, &hashes).await?;
+            let bundle = bundle(entries, shard, first, &hashes).await?;
             self.0.replace(&format!("{prefix}/{}", tile.entries_path()), bundle.into()).await?;
         }
         Ok(self.0.replace(&format!("{prefix}/{}", tile.path()), hashes.concat().into()).await?)
@@ -67,19 +76,15 @@ fn prefix_of(origin: &Origin) -> String {
     format!("{}/{}", origin.cluster, origin.shard)
 }
 
-/// Builds the entry bundle for these leaf hashes. Fails if the entries do not match the hashes.
-async fn entries(record: &Record, shard: ShardId, first: u64, leaves: &[Hash]) -> Result<Vec<u8>> {
-    let (mut follow, mut bundle, mut rest) = (record.follow(shard, first), Vec::new(), leaves);
-    while !rest.is_empty() {
-        let mut entries = follow.next_opaque().await?;
-        entries.truncate(rest.len());
-        let (now, later) = rest.split_at(entries.len());
-        if entries.iter().map(OpaqueEntry::leaf_hash).ne(now.iter().copied()) {
+/// Builds the entry bundle for these leaf hashes. Fails if the next entries do not match the hashes.
+async fn bundle(entries: &mut Entries, shard: ShardId, first: u64, leaves: &[Hash]) -> Result<Vec<u8>> {
+    let mut bundle = Vec::new();
+    for leaf in leaves {
+        let Some(entry) = entries.next_opaque().await?.filter(|entry| entry.leaf_hash() == *leaf) else {
             let message = format!("shard {shard}, entries from {first} onwards: the entries do not match their hashes");
             return Err(Failure::refused(message).into());
-        }
-        entries.iter().for_each(|entry| push_entry(&mut bundle, &entry.header, &entry.body.commitment()));
-        rest = later;
+        };
+        push_entry(&mut bundle, &entry.header, &entry.body.commitment());
     }
     Ok(bundle)
 }

@@ -62,6 +62,7 @@ pub(super) fn apply(
     let outcome = match result {
         Ok(()) => {
             stage.warm.head.level = stage.warm.head.level.max(command.level);
+            stage.build_entry_index()?;
             Outcome::Committed { seq: view.revision, time_us, repeated: false }
         }
         Err(refusal) if !refusal.is_final() => return Ok(MetaOutcome::Refused(refusal)),

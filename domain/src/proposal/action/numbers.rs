@@ -27,3 +27,4 @@ pub(super) const IMPORT_REACTION: u16 = 350;
 pub(super) const IMPORT_PIN: u16 = 351;
 pub(super) const IMPORT_ARCHIVE: u16 = 352;
 pub(super) const IMPORT_TOPIC: u16 = 360;
+pub(super) const BUILD_ENTRY_INDEX: u16 = 361;

@@ -5,7 +5,9 @@ use std::collections::BTreeSet;
 
 use super::{AuditedEntry, ScopedReader, in_scope, versions, views};
 use crate::audit_log::event::{ContentState, EventRow};
+use crate::audit_log::selector::Selector;
 use crate::base::ids::{PersonId, RoomId, ShardId};
+use crate::lookup::entry_index;
 use crate::lookup::events;
 use crate::lookup::record::{RecordEntry, record};
 use crate::meta::compliance::audit::{OpenScopes, ResolvedExtent};
@@ -98,7 +100,7 @@ pub fn any_direct<R: Rows>(rows: &R, room: RoomId, seqs: &[u64]) -> Result<bool,
         oldest = oldest.min(row.target.filter(|_| row.kind.reveals_target()).unwrap_or(*seq));
     }
     let mut is_group = true;
-    events::visit(rows, room, (1, oldest), false, &mut |_, row| {
+    entry_index::visit(rows, room, Selector::Membership(room), (1, oldest), false, &mut |_, row| {
         is_group = row.visibility != Some(Visibility::Private);
         is_group
     })?;

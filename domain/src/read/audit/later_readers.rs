@@ -1,9 +1,11 @@
 //! Finds the users who joined a room after an entry and could read it.
 
 use super::{MAX_VISITED_ROWS, in_scope, views};
+use crate::audit_log::selector::Selector;
 use crate::base::ids::{PersonId, RoomId};
 use crate::base::kind::Kind;
-use crate::lookup::events;
+use crate::lookup::entry_index;
+
 use crate::meta::compliance::audit::ResolvedExtent;
 use crate::model::room::Role;
 use crate::store::rows::Rows;
@@ -36,7 +38,7 @@ pub fn later_readers<R: Rows>(
     }
     let views = views(rows, room, extents)?;
     let (mut joins, mut left, mut next) = (Vec::new(), MAX_VISITED_ROWS, None);
-    events::visit(rows, room, (after + 1, head), false, &mut |at, row| {
+    entry_index::visit(rows, room, Selector::Membership(room), (after + 1, head), false, &mut |at, row| {
         if matches!(row.kind, Kind::Joined | Kind::Invited) && in_scope(&views, at, &row) {
             joins.push((at, row.person.unwrap_or(row.actor), row.role.unwrap_or(Role::Member), row.time_us));
         }

@@ -17,12 +17,14 @@ use super::current::apply_edit;
 use super::imported;
 use super::rooms::{RoomView, group_of, name_at};
 use crate::audit_log::event::{ContentState, EventRow};
+use crate::audit_log::selector::Selector;
 use crate::base::ids::{PersonId, RoomId};
 use crate::base::kind::Kind;
 use crate::base::refusal::Refusal;
 use crate::crypto::envelope::Body;
 use crate::level::REJOIN_CONSENT;
 use crate::limits::{MAX_PAGE, MAX_PAGE_BYTES};
+use crate::lookup::entry_index;
 use crate::lookup::events;
 use crate::meta::compliance::audit::{ResolvedExtent, in_scope};
 use crate::model::content::Content;
@@ -258,12 +260,19 @@ fn stored_content(row: &EventRow) -> Bytes {
 pub fn versions<R: Rows>(rows: &R, room: RoomId, seq: u64, row: &EventRow) -> Result<Vec<(u64, EventRow)>, R::Error> {
     let mut found = vec![(seq, row.clone())];
     if row.changed_by > seq {
-        events::visit(rows, room, (seq + 1, row.changed_by), false, &mut |at, change| {
-            if change.target == Some(seq) && matches!(change.kind, Kind::Edit | Kind::Redaction) {
-                found.push((at, change));
-            }
-            found.len() < MAX_PAGE
-        })?;
+        entry_index::visit(
+            rows,
+            room,
+            Selector::Changes(room, seq),
+            (seq + 1, row.changed_by),
+            false,
+            &mut |at, change| {
+                if change.target == Some(seq) && matches!(change.kind, Kind::Edit | Kind::Redaction) {
+                    found.push((at, change));
+                }
+                found.len() < MAX_PAGE
+            },
+        )?;
     }
     Ok(found)
 }
@@ -306,12 +315,23 @@ impl Presence {
     /// Replays the next entries up to the seq `to`, but at most `MAX_VISITED_ROWS` of them.
     pub fn replay<R: Rows>(&mut self, rows: &R, room: RoomId, to: u64) -> Result<(), R::Error> {
         let mut left = MAX_VISITED_ROWS;
-        events::visit(rows, room, (self.replayed_seq + 1, to), false, &mut |seq, row| {
-            self.apply_entry(&row);
-            self.replayed_seq = seq;
-            left -= 1;
-            left > 0
-        })
+        entry_index::visit(
+            rows,
+            room,
+            Selector::Membership(room),
+            (self.replayed_seq + 1, to),
+            false,
+            &mut |seq, row| {
+                self.apply_entry(&row);
+                self.replayed_seq = seq;
+                left -= 1;
+                left > 0
+            },
+        )?;
+        if left > 0 {
+            self.replayed_seq = to;
+        }
+        Ok(())
     }
 
     fn apply_entry(&mut self, row: &EventRow) {

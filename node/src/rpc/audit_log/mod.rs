@@ -10,17 +10,12 @@ mod push;
 mod search;
 mod unposted;
 
-use std::collections::BTreeSet;
 use std::{pin::Pin, sync::Arc, time::Duration};
 
 use bytes::Bytes;
 use futures_util::{Stream, stream};
-use hansard_domain::ids::RoomId;
-use hansard_domain::{
-    Body, ShardId,
-    limits::{MAX_PAGE, MAX_PAGE_BYTES},
-    read,
-};
+use hansard_domain::Selector;
+use hansard_domain::{Body, ShardId, limits::MAX_PAGE_BYTES, read};
 use hansard_proto::cluster::v1::{self as wire, record_service_server::RecordService};
 use tokio::time::Instant;
 use tokio_stream::wrappers::ReceiverStream;
@@ -89,9 +84,11 @@ impl RecordService for Record {
             admitted => admitted.map(|()| true)?,
         };
         let supported = WorkerLevel::of(&request);
-        let rooms = params.rooms.iter().map(|room| RoomId::from_slice(room)).collect::<Result<_, _>>();
-        let rooms = Arc::new(rooms.map_err(|_| Status::invalid_argument("a room id must have 16 bytes"))?);
-        let follower = Follower { node, shard, rooms, next: params.from, has_content, paused_until: None };
+        // A selector of a later release selects everything.
+        let selectors: Option<_> = params.selectors.iter().map(|bytes| Selector::decode(bytes).ok()).collect();
+        let (selectors, select_from_size) = (selectors.unwrap_or_default(), params.select_from_size);
+        let follower =
+            Follower { node, shard, selectors, select_from_size, next: params.from, has_content, paused_until: None };
         live_replica(&self.0, follower.shard)?;
         Ok(Response::new(Box::pin(stream::try_unfold(follower, move |mut follower| async move {
             let entries = follower.next().await?;
@@ -345,8 +342,9 @@ async fn subtrees(replica: &Replica, runs: Vec<wire::Subtrees>) -> Result<Vec<By
 struct Follower {
     node: Arc<Node>,
     shard: ShardId,
-    /// The rooms that the worker needs, or none for all.
-    rooms: Arc<BTreeSet<RoomId>>,
+    /// The entries that the worker needs, or none for all.
+    selectors: Arc<[Selector]>,
+    select_from_size: u64,
     next: u64,
     /// If not, entries are sent as if their content had been erased, which keeps their leaf hashes.
     has_content: bool,
@@ -368,11 +366,9 @@ impl Follower {
             let mut applied = replica.progress().applied();
             let (shard, from, size) = (self.shard, self.next, replica.progress().record_size());
             if from < size {
-                let rooms = self.rooms.clone();
-                let page = replica.read_applied(move |rows| match rooms.is_empty() {
-                    true => read::record(rows, shard, from, MAX_PAGE, MESSAGE_BYTES),
-                    false => read::record::record_of_rooms(rows, shard, &rooms, from, MESSAGE_BYTES),
-                });
+                let selectors = if size < self.select_from_size { Arc::default() } else { self.selectors.clone() };
+                let page =
+                    replica.read_applied(move |rows| read::selected(rows, shard, &selectors, from, MESSAGE_BYTES));
                 let page = page.await.map_err(|error| Status::unavailable(error.to_string()))?;
                 if let Some(last) = page.last() {
                     self.next = last.header.index + 1;

@@ -1,6 +1,6 @@
 //! The periodic work of a room shard.
 
-use hansard_domain::level::{FIRST, LIGHT_MARKS, TIME_INDEX};
+use hansard_domain::level::{ENTRY_INDEX, FIRST, LIGHT_MARKS, TIME_INDEX};
 use hansard_domain::read::{self, retention};
 use hansard_domain::{Action, Content, RuleId};
 use hansard_storage::ShardRows;
@@ -16,7 +16,7 @@ const STEPS_PER_SWEEP: usize = 20;
 
 impl ShardHandle {
     /// Runs periodic work until the shard stops: raising the feature level, recording refusal counts whose minute is
-    /// over, expiry, cleaning up after old read marks, and building the time index.
+    /// over, expiry, cleaning up after old read marks, and building the indexes.
     pub(super) async fn sweep(self) {
         let (mut leadership, mut raised_to, mut expiry) = (self.leadership(), FIRST, Expiry::default());
         loop {
@@ -35,6 +35,7 @@ impl ShardHandle {
             self.expire(&mut expiry).await;
             self.forget_marks().await;
             self.build_time_index().await;
+            self.build_entry_index().await;
         }
     }
 
@@ -67,6 +68,13 @@ impl ShardHandle {
             self.leads().serving && !read::is_time_index_complete(rows).unwrap_or(true) && has_level(rows, TIME_INDEX)
         };
         self.run_steps(Action::BuildTimeIndex {}, is_due).await;
+    }
+
+    async fn build_entry_index(&self) {
+        let is_due = |rows: &ShardRows| {
+            self.leads().serving && !read::is_entry_index_complete(rows).unwrap_or(true) && has_level(rows, ENTRY_INDEX)
+        };
+        self.run_steps(Action::BuildEntryIndex {}, is_due).await;
     }
 
     /// Proposes `step` repeatedly while it is due. The next sweep retries a failed step.

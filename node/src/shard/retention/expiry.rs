@@ -147,16 +147,18 @@ impl ShardHandle {
             let due = retention::due(rows, room, &held, from, now_us, shortest_us, keep_us)?;
             periods.failed.map_or(Ok(due), Err)
         };
-        let Due { seqs, changed, done, next, next_us, oldest_us, restate } = self.read_applied(scan).await.ok()?;
+        let Due { seqs, changed, done, has_kept, next, next_us, oldest_us, restate } =
+            self.read_applied(scan).await.ok()?;
         if let Some((person, label)) = restate {
             let outcome = self
                 .put_system(self.system_command(Action::Restate { room, person }, &label, RuleId::RetentionEnds))
                 .await;
             return matches!(outcome, Ok(Outcome::Committed { .. })).then_some(before);
         }
-        // A scan must read all imported entries that remain. Instead of scanning at each expiry and postponing the
-        // erasure, the scan itself is postponed, by the same delay.
-        let (is_unordered, delay_us) = (before.done < before.imported, max_expiry_delay_us(shortest_us));
+        // A scan must read all imported, held and longer-lived entries again. Instead of scanning at each expiry and
+        // postponing the erasure, the scan itself is postponed, by the same delay.
+        let is_unordered = before.done < before.imported || has_kept || from != before.done;
+        let delay_us = max_expiry_delay_us(shortest_us);
         let next_us = if is_unordered { next_us.saturating_add(delay_us) } else { next_us };
         // Messages written from now on expire after the shortest retention period at the earliest.
         let mut wake_us = next_us.min(now_us.saturating_add(shortest_us));
