@@ -385,9 +385,33 @@ def disk(company: Company) -> None:
     company.expect_silence("the process stops writing")
 
 
+def damage(company: Company) -> None:
+    """Flips a bit in one node's database."""
+    offices, node = company.offices, company.process["denver"]
+    company.ignored |= {"TooFewShards", "Restarts", "ShardLeaderChanges"}
+    company.start()
+    room = offices.create_room("talk")
+    for number in range(300):
+        offices.send(room, f"Text {number}." + " filler" * (1_500 if number < 3 else 0))
+    company.expect_silence("no fault")
+    node.child.terminate()
+    node.child.wait()
+    for path in pathlib.Path(node.settings["data"]).glob("state/*.sst"):
+        path.write_bytes(path.read_bytes().replace(b"Text 1.", b"text 1."))
+    node.start(auto_repair="false", forget_within_s="10")
+    company.expect("the verification finds damage", "DiskDamaged", DiskDamaged="in denver")
+    offices.run("audit", "erase", room, "300", "--ground=GDPR 17")
+    company.expect("the node rewrites no files", "DiskDamaged ErasureOverdue")
+    node.start()
+    company.expect("the node repairs its data", "DiskRepaired", DiskRepaired=node.settings["data"])
+
+
 STEPS = {
     step.__name__: step
-    for step in (replicas, growth, redundancy, feed, neighbours, backups, webhooks, pushes, releases, clocks, disk)
+    for step in (
+        *(replicas, growth, redundancy, feed, neighbours, backups),
+        *(webhooks, pushes, releases, clocks, disk, damage),
+    )
 }
 
 
@@ -396,7 +420,7 @@ def main(programs: Programs, chosen: list[str]) -> None:
         sys.exit(f"alerts_nightly_test.py: unknown step {', '.join(sorted(unknown))}; choose from: {' '.join(STEPS)}")
     seen = set()
     for name in chosen or STEPS:
-        nodes = ["boston", "denver", "bangalore"] if name in ("replicas", "growth") else ["boston"]
+        nodes = ["boston", "denver", "bangalore"] if name in ("replicas", "growth", "damage") else ["boston"]
         print(name, flush=True)
         with contextlib.ExitStack() as cleanup:
             company = Company(cleanup, programs, nodes)

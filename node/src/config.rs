@@ -89,8 +89,10 @@ pub struct NodeConfig {
     pub forget_within: Duration,
     /// The rate at which stored rows are verified. 0 disables the verification.
     pub verify_bytes_per_second: u64,
-    /// Whether large values are stored in blob files. By default, they are only if they are encrypted (ADR 56).
-    pub blob_files: Option<bool>,
+    /// Restarts the process for a repair, and returns only if that fails. `None` disables automatic repairs.
+    pub restart: Option<fn() -> std::io::Error>,
+    /// Whether large values are stored in blob files. That makes writes cheaper and erasure costlier (ADR 56).
+    pub blob_files: bool,
     /// How long the node keeps a replica that it was asked to host, but that the placement does not list. The replica's
     /// move may still be in progress.
     pub keep_moved: Duration,
@@ -170,7 +172,8 @@ impl NodeConfig {
             keys: None,
             forget_within: FORGET_WITHIN,
             verify_bytes_per_second: 4 << 20,
-            blob_files: None,
+            restart: None,
+            blob_files: false,
             keep_moved: KEEP_MOVED,
             memory: Memory::default(),
             newest_level: NEWEST,
@@ -178,7 +181,7 @@ impl NodeConfig {
     }
 
     pub fn engine_options(&self) -> RocksOptions {
-        let blob_files = self.blob_files.unwrap_or(self.keys.is_some());
+        let blob_files = self.blob_files;
         RocksOptions { blob_files, ..RocksOptions::bounded(self.memory.write_buffers, self.memory.block_cache) }
     }
 

@@ -35,7 +35,7 @@ pub(crate) struct Tickets(Mutex<Numbers>);
 struct Numbers {
     /// The highest ticket received from another node.
     highest: u64,
-    /// This node's ticket, which it keeps until the process exits.
+    /// This node's ticket, which it keeps until it exits or gives up its turn.
     own: Option<u64>,
 }
 
@@ -44,6 +44,10 @@ impl Tickets {
         let mut numbers = self.0.lock();
         let next = numbers.highest.saturating_add(1);
         *numbers.own.get_or_insert(next)
+    }
+
+    pub(crate) fn give_back(&self) {
+        self.0.lock().own = None;
     }
 
     /// Records another node's ticket and returns this node's ticket. If this node has no ticket yet, any ticket that it
@@ -80,10 +84,7 @@ pub(crate) async fn wait(node: &ClusterMember, tickets: &Tickets) {
     let turn = async {
         loop {
             let groups = groups(node);
-            let others = groups.values().flatten().map(|voter| voter.id).filter(|id| *id != node.local.id);
-            let others: BTreeSet<NodeId> = others.collect();
-            let states = join_all(others.iter().map(|id| poll_voter(node, *id, ticket, &groups))).await;
-            let states = others.into_iter().zip(states).collect();
+            let states = poll_voters(node, ticket, &groups).await;
             let Some(why) = blocker((ticket, node.local.id), &groups, &states) else { return };
             if why != logged {
                 tracing::info!(why, "waiting for this node's turn to stop");
@@ -95,6 +96,28 @@ pub(crate) async fn wait(node: &ClusterMember, tickets: &Tickets) {
     if timeout(node.config.drain_wait, turn).await.is_err() {
         tracing::warn!(why = logged, "stopping out of turn: shards may be unavailable until a voter returns");
     }
+}
+
+/// Draws a ticket, and returns a shard that would have no quorum if this node stopped now.
+pub(crate) async fn dependent_shard(node: &ClusterMember, tickets: &Tickets) -> Option<ShardId> {
+    let (own, groups) = (tickets.draw(), groups(node));
+    let states = poll_voters(node, own, &groups).await;
+    let stays = |shard: &ShardId, id: NodeId| match states.get(&id) {
+        Some(VoterState::Running { ticket, caught_up }) => {
+            caught_up.contains(shard) && ticket.is_none_or(|ticket| (ticket, id) > (own, node.local.id))
+        }
+        _ => false,
+    };
+    groups.iter().find_map(|(shard, voters)| {
+        (voters.iter().filter(|voter| stays(shard, voter.id)).count() <= voters.len() / 2).then_some(*shard)
+    })
+}
+
+async fn poll_voters(node: &ClusterMember, ticket: u64, groups: &Groups) -> BTreeMap<NodeId, VoterState> {
+    let others: BTreeSet<_> =
+        groups.values().flatten().map(|voter| voter.id).filter(|id| *id != node.local.id).collect();
+    let states = join_all(others.iter().map(|id| poll_voter(node, *id, ticket, groups))).await;
+    others.into_iter().zip(states).collect()
 }
 
 /// Handles an `AskTurn` request from a node that is waiting to stop.

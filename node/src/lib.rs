@@ -31,6 +31,7 @@ mod office;
 mod older_workers;
 mod outbox;
 mod placement;
+mod repair;
 mod rpc;
 mod run;
 mod search_workers;

@@ -21,7 +21,7 @@ use hansard_runtime::{
     net::{Listener, Relayed, Tls},
     serve_health,
 };
-use hansard_storage::{EncryptionStatus, Options, Store, set_aside};
+use hansard_storage::{DamageMarker, EncryptionStatus, Options, Store, set_aside};
 use tokio::{task::JoinHandle, time::Instant};
 
 use crate::{
@@ -39,7 +39,7 @@ use crate::{
     meta, metrics,
     placement::{Hosting, Placement},
     raft::{Dial, NodeInfo, Peers, blocking::blocking, handshake::Handshake},
-    rebuild,
+    rebuild, repair,
     rpc::server::serve,
     search_workers::SearchWorkers,
     shard::{HostSeams, ShardHost},
@@ -70,6 +70,7 @@ pub struct NodeHandle {
     serving: DrainTrigger,
     probes: HealthListener,
     probing: DrainTrigger,
+    has_tried_repair: bool,
 }
 
 impl NodeHandle {
@@ -104,6 +105,11 @@ impl NodeHandle {
     /// The node keeps serving meanwhile. From the first call on, other nodes wait for this node, so shut it down next.
     pub async fn await_turn(&self) {
         drain_turns::wait(&self.node.member, &self.node.drain_tickets).await;
+    }
+
+    /// Waits until the node should stop in order to repair damaged data. Shut it down next, and start it again.
+    pub async fn await_repair(&self) {
+        repair::turn::wait(&self.node.member, &self.node.drain_tickets, self.has_tried_repair).await;
     }
 
     /// Drains and stops the node: reports not ready, transfers its leaderships, flushes, and closes the store.
@@ -194,7 +200,7 @@ async fn start(config: NodeConfig, seams: Seams) -> Result<NodeHandle, RunError>
     let relays = Relayed::new(seams.transport.clone(), tls.clone());
     let calls = PeerClients::new(relays.clone(), tls.clone());
     incarnations::check_before_opening(&config, &calls).await?;
-    let store = open(&config, &seams)?;
+    let (store, has_tried_repair) = open(&config, &seams, &calls).await?;
     let listener = listen(&seams, &config.listen).await?;
     let addr = listener.local_addr();
     let metrics = Metrics::new();
@@ -244,6 +250,7 @@ async fn start(config: NodeConfig, seams: Seams) -> Result<NodeHandle, RunError>
         serving,
         probes,
         probing,
+        has_tried_repair,
     })
 }
 
@@ -265,12 +272,13 @@ fn put_aside(config: &NodeConfig) -> Result<(), RunError> {
     Ok(())
 }
 
-fn open(config: &NodeConfig, seams: &Seams) -> Result<Store, RunError> {
+/// Opens the store, and returns whether a repair was tried first.
+async fn open(config: &NodeConfig, seams: &Seams, peers: &PeerClients) -> Result<(Store, bool), RunError> {
     let mut fresh = fresh_identity(&*seams.entropy);
     if bug::is(Bug::NodeIdReused) {
         fresh.node = config.advertise.iter().flat_map(|address| address.bytes()).map(u64::from).sum();
     }
-    let open = seams.open.clone();
+
     let memory = config.memory;
     let options = Options {
         keys: config.keys.clone(),
@@ -282,16 +290,14 @@ fn open(config: &NodeConfig, seams: &Seams) -> Result<Store, RunError> {
         flush_after_bytes: memory.write_buffers as u64 / 4,
         ..Options::new(&config.data, fresh)
     };
-    let rocks = config.engine_options();
-    let opened = blocking(|| match open {
-        Some(open) => open(options),
-        None => Store::open_real(options, rocks),
-    });
-    let store = opened?;
+    let (store, has_tried_repair) = match &seams.open {
+        Some(open) => (blocking(|| open(options))?, false),
+        None => repair::open(config, seams, options, peers).await?,
+    };
     if let Some(EncryptionStatus { newest, older, has_plaintext: clear }) = store.encryption_status() {
         tracing::info!(key = %newest, ?older, clear, "encryption at rest is enabled; any data that is unencrypted or uses an older key will be rewritten");
     }
-    Ok(store)
+    Ok((store, has_tried_repair))
 }
 
 /// Whether the node has taken part in its cluster before. A node that was just restored has no log yet.
@@ -356,6 +362,7 @@ fn assemble(
         draining: AtomicBool::new(false),
         started: Instant::now(),
         has_served: has_served(&store)?,
+        repaired: DamageMarker::Repaired.time(&config.data),
         lacks_key: AtomicBool::default(),
         fatal_error: tokio::sync::watch::Sender::default(),
     };

@@ -18,6 +18,7 @@ use tokio::task::JoinHandle;
 use super::node_commands::{self, NodeCommand};
 use crate::exit::Exit;
 use crate::local_node::{requests, status};
+use crate::os::restart::restart;
 use crate::os::{descriptors, parent};
 use crate::settings;
 use crate::settings::node::{NodeSettings, config};
@@ -49,7 +50,7 @@ pub(crate) async fn run(args: NodeArgs) -> Result<Exit> {
     }
     let mut settings = settings::load(args.config.as_deref(), &args.flags)?;
     let telemetry = TelemetryConfig { log: settings.log.clone(), otlp_endpoint: settings.otlp_endpoint.clone() };
-    let config = config(&mut settings)?;
+    let config = NodeConfig { restart: settings.auto_repair.then_some(restart), ..config(&mut settings)? };
     config.check()?;
     let transport = settings::transport(&settings.reach)?;
     let (record, counters) = (hosted_record(&settings, &config)?, Counters::default());
@@ -117,23 +118,29 @@ pub(crate) async fn run(args: NodeArgs) -> Result<Exit> {
     let webhooks = webhooks.map(webhooks::Hosted::start);
     let workers: Vec<_> = [export, search, digest, file_worker, scan, push].into_iter().flatten().collect();
     let stopped = tokio::select! {
-        signal = stop_signal() => Ok(signal?),
+        signal = stop_signal() => Ok(Some(signal?)),
+        () = handle.await_repair() => Ok(None),
         reason = handle.fatal_error() => Err(reason),
         never = requests::serve(&handle, &data) => match never {},
     };
-    if stopped.is_ok() {
+    if matches!(stopped, Ok(Some(_))) {
         tokio::select! {
             () = handle.await_turn() => {}
             _ = stop_signal() => {}
             _ = handle.fatal_error() => {}
         }
     }
-    tracing::info!(node = %name, signal = stopped.as_ref().ok(), "node draining");
+    // A stop signal during the drain takes precedence over a restart.
+    let signalled = tokio::spawn(stop_signal());
+    tracing::info!(node = %name, signal = stopped.as_ref().ok().copied().flatten(), "node draining");
     workers.iter().for_each(JoinHandle::abort);
     if let Some(webhooks) = webhooks {
         webhooks.stop().await;
     }
     handle.shutdown().await;
+    if stopped == Ok(None) && !signalled.is_finished() {
+        return Err(restart()).context("cannot restart for the repair; start the node again");
+    }
     if let Err(reason) = stopped {
         anyhow::bail!("{name} cannot continue: {reason}");
     }

@@ -39,8 +39,9 @@ settings! {
         log_bytes: u64, "BYTES", "536870912", "The amount of Raft log to retain for lagging replicas. Replicas that are further behind need a snapshot";
         snapshot_bytes_per_second: u64, "BYTES", "25165824", "The bandwidth limit for replica catch-up. It applies separately to snapshots sent, snapshots received and old log entries sent";
         forget_within_s: u64, "S", "3600", "The time within which erased content is removed from the disk, including old files and the Raft log";
-        blob_files: Option<bool>, "BOOL", "", "Store large values in separate files, which raises the maximum sustained write rate. Without `cluster_key`, erasing one such value rewrites all stored data. By default, it is on only with `cluster_key`";
+        blob_files: bool, "BOOL", "false", "Store large values in blob files. This raises the maximum write rate, but one erasure can then rewrite all of those files";
         verify_bytes_per_second: u64, "BYTES", "4194304", "The read rate of the daily verification of all stored data. 0 disables it";
+        auto_repair: bool, "BOOL", "true", "Restart the node when its data is damaged, and fetch the damaged shards from other nodes";
         memory_bytes: Option<usize>, "BYTES", "", "The memory budget, from which the next four settings are derived. By default, the container's limit up to 4 GiB, or else 1 GiB";
         block_cache_bytes: Option<usize>, "BYTES", "", "Memory for the state database's read cache";
         write_buffer_bytes: Option<usize>, "BYTES", "", "Memory for the state database's write buffers";

@@ -68,6 +68,8 @@ pub(crate) struct Lifecycle {
     pub(crate) started: Instant,
     /// Whether the node took part in its cluster before this start.
     pub(crate) has_served: bool,
+    /// When the stored data was last repaired.
+    pub(crate) repaired: Option<std::time::SystemTime>,
     /// Set once the warning has been logged that another node encrypts with a key that this node lacks.
     pub(crate) lacks_key: AtomicBool,
     /// Set when the node must stop, with the reason.

@@ -2,6 +2,7 @@
 
 use std::{collections::HashMap, io, sync::Arc, time::Duration};
 
+use hansard_proto::cluster::v1::backup_service_client::BackupServiceClient;
 use hansard_proto::cluster::v1::{self as wire, peer_service_client::PeerServiceClient};
 use hansard_runtime::net::{Role, Tls, Transport, channel};
 use tonic::transport::Channel;
@@ -31,16 +32,24 @@ impl PeerClients {
     }
 
     pub(crate) fn client(&self, address: &str) -> io::Result<PeerServiceClient<Channel>> {
+        self.channel(address).map(PeerServiceClient::new)
+    }
+
+    pub(crate) fn backup_client(&self, address: &str) -> io::Result<BackupServiceClient<Channel>> {
+        self.channel(address).map(BackupServiceClient::new)
+    }
+
+    fn channel(&self, address: &str) -> io::Result<Channel> {
         let mut channels = self.channels.lock();
         if let Some(cached) = channels.get(address) {
-            return Ok(PeerServiceClient::new(cached.clone()));
+            return Ok(cached.clone());
         }
         let fresh = channel(self.transport.clone(), address, self.tls.clone(), Role::Node)?;
         if channels.len() >= MAX_CHANNELS {
             channels.clear();
         }
         channels.insert(address.to_owned(), fresh.clone());
-        Ok(PeerServiceClient::new(fresh))
+        Ok(fresh)
     }
 
     /// Asks a node to open a replica.

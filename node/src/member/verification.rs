@@ -1,7 +1,8 @@
-//! Reads all stored rows at a limited rate, so that damage is found while other replicas still have good copies.
+//! Reads all rows and log entries at a limited rate, so that damage is found while other replicas have good copies.
 
 use std::time::Duration;
 
+use hansard_domain::ShardId;
 use tokio::time::{Instant, sleep, sleep_until};
 
 use super::ClusterMember;
@@ -26,7 +27,9 @@ pub(crate) async fn run(node: &ClusterMember) {
         // A node that often restarts must not always verify the same shards.
         let first = node.seams.clock.now_us().unsigned_abs() as usize % shards.len().max(1);
         shards.rotate_left(first);
+        node.store.clear_cache();
         for shard in shards {
+            verify_log(node, shard, pause).await;
             let mut next = Some(Vec::new());
             while let Some(from) = next {
                 let step =
@@ -38,7 +41,24 @@ pub(crate) async fn run(node: &ClusterMember) {
                 sleep(pause).await;
             }
         }
-        tracing::info!(took = ?started.elapsed(), damaged = node.store.is_damaged(), "verified the stored data");
+        tracing::info!(took = ?started.elapsed(), damaged = node.store.is_damaged(), "finished verifying the stored data");
         sleep_until(started + PERIOD).await;
+    }
+}
+
+/// The store counts a damaged entry, which makes the node purge its log.
+async fn verify_log(node: &ClusterMember, shard: ShardId, pause: Duration) {
+    let log = || node.host.replica(shard).map(|replica| replica.store().log().for_reader());
+    let (mut next, end) = (0, log().and_then(|log| log.bounds().last).map_or(0, |(_, last)| last + 1));
+    while let Some(read) = log().map(|log| {
+        let from = log.bounds().purged.map_or(next, |(_, purged)| next.max(purged + 1));
+        blocking(|| log.read(from, end, STEP_BYTES as usize))
+    }) {
+        match read.map(|entries| entries.last().map(|entry| entry.index + 1)) {
+            Ok(Some(after)) if after < end => next = after,
+            Ok(_) => return,
+            Err(error) => return tracing::error!(%shard, %error, "verification found damage"),
+        }
+        sleep(pause).await;
     }
 }

@@ -1,5 +1,6 @@
 //! The node's Prometheus metrics. The finest label is the shard, never a room or a user.
 
+use std::time::UNIX_EPOCH;
 use std::{
     fmt,
     sync::{Arc, Weak, atomic::Ordering},
@@ -69,6 +70,8 @@ impl Collector for NodeState {
             ("node_list_changes_sent", "Room list changes sent to routers", node.routers.fanout.changes.sent()),
             ("node_log_records", "Log records synced", store.records),
             ("node_state_written_bytes", "Bytes written to the state engine", store.state_bytes_written),
+            ("node_state_read_bytes", "Bytes of rows read from the state engine", store.state_bytes_read),
+            ("node_log_damaged_reads", "Reads that found a damaged log entry", store.damaged_log_reads),
             ("node_verified_bytes", "Stored bytes verified in the background", store.verified_bytes),
             ("node_state_flushes", "State engine flushes", store.flushes),
             ("node_snapshot_sent_bytes", "Snapshot bytes sent to other nodes", transfers.sent_bytes()),
@@ -142,6 +145,12 @@ impl Collector for NodeState {
             let gauge = ConstGauge::new(us as f64 / 1e6);
             gauge.encode(encoder.encode_descriptor(name, help, None, gauge.metric_type())?)?;
         }
+        let repaired = node.member.lifecycle.repaired.and_then(|time| time.duration_since(UNIX_EPOCH).ok());
+        let (name, help) = ("node_disk_repaired_timestamp_seconds", "Unix time of the last repair, or 0");
+        // The encoder does not escape label values.
+        let path = [("path", node.member.config.data.display().to_string().replace(['"', '\\', '\n'], "_"))];
+        ConstGauge::new(repaired.unwrap_or_default().as_secs_f64())
+            .encode(encoder.encode_descriptor(name, help, None, MetricType::Gauge)?.encode_family(&path)?)?;
         let timings = node.member.host.timings();
         for (name, help, took) in [
             ("node_fsync", "Log fsync duration", &node.member.store.stats().sync_durations),

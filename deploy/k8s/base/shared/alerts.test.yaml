@@ -128,21 +128,26 @@ tests:
               description: >-
                 Its shards cannot tolerate another failure. Stop no other node, and repair or replace the disk.
       - {eval_time: 7m, alertname: HansardDiskStalled, exp_alerts: []}
-  # One node finds damage, and misses the deadline of an erasure.
+  # One node cannot repair its damage, and misses the deadline of an erasure. Two others repair theirs.
   - interval: 1m
     input_series:
-      - {series: 'hansard_node_disk_damaged{instance="n0"}', values: '0 0 1'}
-      - {series: 'hansard_node_erasure_age_seconds{instance="n0"}', values: '3540 3600 3660'}
-      - {series: 'hansard_node_erasure_deadline_seconds{instance="n0"}', values: '3600x2'}
-      - {series: 'hansard_build_info{instance="n0",name="node1",site="denver"}', values: '1x2'}
+      - {series: 'hansard_node_disk_damaged{instance="n0"}', values: '0 0 1x10'}
+      - {series: 'hansard_node_erasure_age_seconds{instance="n0"}', values: '2940+60x12'}
+      - {series: 'hansard_node_erasure_deadline_seconds{instance="n0"}', values: '3600x12'}
+      - {series: 'hansard_node_disk_repaired_timestamp_seconds{instance="n1",path="/data"}', values: '0x11 720'}
+      - {series: 'hansard_node_log_damaged_reads_total{instance="n2"}', values: '0x11 1'}
+      - {series: 'hansard_build_info{instance="n0",name="node1",site="denver"}', values: '1x12'}
+      - {series: 'hansard_build_info{instance="n1",name="node2",site="denver"}', values: '1x12'}
+      - {series: 'hansard_build_info{instance="n2",name="node3",site="denver"}', values: '1x12'}
     promql_expr_test:
-      - expr: &upkeep count by (alertname) (ALERTS{alertname=~"HansardDiskDamaged|HansardErasureOverdue"})
-        eval_time: 1m
+      - expr: &upkeep count by (alertname) (ALERTS{alertname=~"Hansard(DiskDamaged|DiskRepaired|ErasureOverdue)",alertstate="firing"})
+        eval_time: 11m
         exp_samples: []
       - expr: *upkeep
-        eval_time: 2m
+        eval_time: 12m
         exp_samples:
           - {labels: '{alertname="HansardDiskDamaged"}', value: 1}
+          - {labels: '{alertname="HansardDiskRepaired"}', value: 2}
           - {labels: '{alertname="HansardErasureOverdue"}', value: 1}
   # Crash loops under systemd and in a container, and one of an unrelated process.
   - interval: 1m

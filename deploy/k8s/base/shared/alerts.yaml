@@ -207,11 +207,21 @@ groups:
           description: Its shards cannot tolerate another failure. Stop no other node, and repair or replace the disk.
       - alert: HansardDiskDamaged
         expr: (hansard_node_disk_damaged == 1) * on (cluster, instance) group_left (name, site) hansard_build_info
+        for: 10m
         labels: {severity: page}
         annotations:
           runbook_url: https://docs.example.com/hansard/runbook/HansardDiskDamaged.md
           summary: The disk of {{ $labels.name }} in {{ $labels.site }} has damaged data.
-          description: Some data has one good copy fewer. Take a full backup, and replace the node.
+          description: The node cannot repair it now, so some data has one good copy fewer. The node's log says why.
+      - alert: HansardDiskRepaired
+        expr: >-
+          (hansard_node_disk_repaired_timestamp_seconds > 0 > time() - 86400 or increase(hansard_node_log_damaged_reads_total[1d]) > 0)
+          * on (cluster, instance) group_left (name, site) hansard_build_info
+        labels: {severity: ticket}
+        annotations:
+          runbook_url: https://docs.example.com/hansard/runbook/HansardDiskRepaired.md
+          summary: The disk of {{ $labels.name }} in {{ $labels.site }} had damaged data in {{ or $labels.path "its log" }}.
+          description: The node has repaired it, but the disk may be failing. Check the disk.
       - alert: HansardErasureOverdue
         expr: >-
           (hansard_node_erasure_age_seconds > hansard_node_erasure_deadline_seconds)

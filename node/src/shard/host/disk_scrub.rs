@@ -34,29 +34,35 @@ impl ShardHost {
     /// Scrubs erased data from the disk within `within` of each erasure. Runs until it is aborted.
     pub async fn scrub_erased_data(self: Arc<Self>, within: Duration) {
         // Erasures left over from before a restart have already waited, so their scrub is shorter.
-        let (mut grace, mut oldest) = (within / 10, None);
+        let (mut grace, mut oldest, mut purged_damage) = (within / 10, None, 0);
         loop {
             sleep(period(within)).await;
             if let Err(error) = blocking(|| self.expire_left_behind()) {
                 tracing::error!(%error, "failed to check for data left by removed replicas");
             }
-            if !self.seams.store.needs_scrub() {
+            // A scrub also removes damaged log entries, which would prevent the next start.
+            let damage = self.damaged_log_reads();
+            if !self.seams.store.needs_scrub() && damage == purged_damage {
                 self.report_erasure_age(Duration::ZERO);
                 (grace, oldest) = (within.mul_f64(GRACE_SHARE), None);
                 continue;
             }
             // Waiting lets one scrub cover a series of erasures.
             let (since, started) = (*oldest.get_or_insert_with(Instant::now), Instant::now());
-            if started < since + within / 100 {
+            if started < since + within / 100 && damage == purged_damage {
                 continue;
             }
-            match self.scrub_now(since, grace, within).await {
+            match self.scrub_now(since, grace, within, std::mem::replace(&mut purged_damage, damage)).await {
                 Ok(()) => tracing::info!(took = ?started.elapsed(), "removed erased data from disk"),
                 // The store has reported the failure and terminates the process.
                 Err(error) => tracing::error!(%error, "failed to remove erased data from disk"),
             }
             (grace, oldest) = (within.mul_f64(GRACE_SHARE), Some(started));
         }
+    }
+
+    fn damaged_log_reads(&self) -> u64 {
+        self.seams.store.stats().damaged_log_reads.load(Ordering::Relaxed)
     }
 
     fn report_erasure_age(&self, age: Duration) {
@@ -73,14 +79,24 @@ impl ShardHost {
         }
     }
 
-    /// Runs one scrub. `since` is the time of the oldest erasure that it covers.
-    async fn scrub_now(&self, since: Instant, grace: Duration, within: Duration) -> Result<(), StoreError> {
+    /// Runs one scrub. `since` is the time of the oldest erasure that it covers. The grace period ends if more than
+    /// `purged_damage` reads have found a damaged entry.
+    async fn scrub_now(
+        &self,
+        since: Instant,
+        grace: Duration,
+        within: Duration,
+        purged_damage: u64,
+    ) -> Result<(), StoreError> {
         // If the previous scrub was slow, the deadline takes precedence over the readers.
         let purge_at = (Instant::now() + grace).min(since + within.mul_f64(2.0 * GRACE_SHARE));
         let (scrub, mut is_late) = (blocking(|| self.seams.store.begin_scrub())?, false);
         while !blocking(|| self.seams.store.poll_scrub(&scrub))? {
-            let kept =
-                if Instant::now() < purge_at { Vec::new() } else { self.seams.store.entries_blocking_scrub(&scrub) };
+            let kept = if Instant::now() < purge_at && self.damaged_log_reads() == purged_damage {
+                Vec::new()
+            } else {
+                self.seams.store.entries_blocking_scrub(&scrub)
+            };
             for (shard, index) in &kept {
                 if let Some(replica) = self.replica(*shard) {
                     replica.purge_log_to(*index).await;
