@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Checks backups, erasure and the verification of stored data on real clusters. See docs/contribute/testing.md."""
+"""Checks backups, erasure and the repair of stored data on real clusters. See docs/contribute/testing.md."""
 
 # Promise backups-restore: A chain survives traffic, erasure and damaged replicas, and includes the attachments.
 
@@ -11,12 +11,12 @@ import json
 import os
 import pathlib
 import shutil
-import signal
 import sys
 import tempfile
 import time
 import traceback
 
+import damage
 from fixture import Fixture, Refused, wait
 
 # Exit statuses.
@@ -117,29 +117,6 @@ def attachments_are_copied_verified_restored_and_erased(cluster):
     assert "verified 2 attachments" in cluster.backup("verify")
 
 
-def damage_is_found_and_ends_no_node(cluster):
-    room = cluster.room()
-    for word in ("Aspen", "node1 text", "Birch", "node2 text", "Cedar", "Douglas"):
-        cluster.send(room, word + " filler" * 1_500)
-    # A node needs the newest entries in order to start.
-    cluster.load("--preload-messages=2000", "--preload-rooms=4", "--rooms=1", "--seconds=1", "--rate=4")
-    cluster.settle()
-    for node in ("node1", "node2"):
-        os.kill(cluster.nodes()[node]["pid"], signal.SIGTERM)
-        wait("the node to stop", lambda node=node: not cluster.nodes()[node]["pid"])
-        for path in cluster.data.glob(f"{node}/state/*.sst"):
-            path.write_bytes(path.read_bytes().replace(f"{node} text".encode(), f"{node} Text".encode()))
-        cluster.command("dev", "restart", node, "--data", cluster.data)
-    for node in ("node1", "node2"):
-        wait("the verification", lambda node=node: cluster.metric("disk_damaged", node), pause=0.5)
-        wait("the handover", lambda node=node: not cluster.metric("leaders", node), pause=0.5)
-    cluster.backup("create")
-    cluster.backup("verify")
-    assert "node1 text" in str(cluster.call("alice", "ListHistory", room=room))
-    assert b"node2 text" in cluster.export().everything
-    assert all(node["pid"] for node in cluster.nodes().values()) and not cluster.metric("disk_damaged", "node3")
-
-
 def room_export_has_the_same_entries_as_a_full_export(cluster):
     room = cluster.room()
     cluster.send(room, "before")
@@ -160,8 +137,35 @@ def room_export_has_the_same_entries_as_a_full_export(cluster):
     cluster.command("audit", "verify", export.folder)
 
 
+def jobs_do_not_read_the_history(cluster):
+    room, files = cluster.room(), f"--files={cluster.file_store()}"
+    seq = cluster.send(room, "old", files=[cluster.upload("alice", "plan.txt", b"plan")])
+    direct = cluster.call("carol", "OpenDirectRoom", person=cluster.id("alice"))["room"]["id"]
+    cluster.send(direct, "for Carol")
+    cluster.preload(20_000, 4)
+    cluster.backup("create")
+
+    def bytes_read(job):
+        before = cluster.metric("state_read_bytes")
+        job()
+        return cluster.metric("state_read_bytes") - before
+
+    def export_user():
+        assert b"for Carol" in cluster.export(f"--person={cluster.id('carol')}").everything
+
+    jobs = {
+        "room export": lambda: cluster.export(f"--rooms={room}"),
+        "user export": export_user,
+        "first backup of attachments": lambda: cluster.backup("create", files),
+        "erasure": lambda: cluster.erase(room, seq),
+    }
+    costs, history = {name: bytes_read(job) for name, job in jobs.items()}, bytes_read(cluster.export)
+    assert max(costs.values()) < history / 10, (costs, history)
+
+
 SCENARIOS = {
-    damage_is_found_and_ends_no_node: {"nodes": 3},
+    **damage.SCENARIOS,
+    jobs_do_not_read_the_history: {},
     traffic_does_not_break_a_chain: {},
     scrub_leaves_time_for_a_backup: {"forget_within_s": 120},
     gap_in_one_log_copies_only_that_shard_again: {"shards": 3, "forget_within_s": 10},

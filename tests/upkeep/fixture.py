@@ -1,5 +1,6 @@
 """A development cluster with a backup store, and access to its nodes' files and metrics."""
 
+import collections
 import json
 import pathlib
 import subprocess
@@ -8,18 +9,18 @@ import tomllib
 import urllib.request
 
 sys.path.append(str(pathlib.Path(__file__).resolve().parents[1] / "governance"))
-from cluster import Cluster, Refused, wait
+from cluster import Cluster, Refused, Scanner, wait
 
-__all__ = ["Fixture", "Refused", "wait"]
+__all__ = ["Fixture", "Refused", "Scanner", "wait"]
 
 
 class Fixture(Cluster):
-    def __init__(self, hansard, data, nodes=1, shards=1, **settings):
+    def __init__(self, hansard, data, nodes=1, shards=1, flags=(), **settings):
         super().__init__(hansard, data, scanner_port=0)
         self.store, self.ready_file = data / "backups", data / "company/ready.json"
         self.options = (
             *(f"--nodes={nodes}", f"--shards={shards}", "--routers=1", "--for-load-tests"),
-            *("--no-push", "--no-webhooks", "--no-search"),
+            *("--no-push", "--no-webhooks", "--no-search", *flags),
             *(f"--node-setting={name} = {value}" for name, value in settings.items()),
         )
 
@@ -41,6 +42,23 @@ class Fixture(Cluster):
         )
         return json.loads(report)["acked"]
 
+    def preload(self, messages, rooms):
+        sizes = f"--preload-messages={messages}", f"--preload-rooms={rooms}", "--bytes=100"
+        self.load(*sizes, "--rooms=1", "--seconds=1", "--rate=4")
+
+    def approved(self, *command):
+        """Runs a command that needs a second operator."""
+        self.set_token("bea", self.command("token", "issue", "--subject=bea", "--role=operator", "--data", self.data))
+        self.id("bea")
+        self.call("bea", "ConfirmAct", id=json.loads(self.command(*command, "--output=json", caller="alice"))["id"])
+
+    def worker_lags(self):
+        """Returns the number of entries that each worker has yet to read."""
+        lags = collections.Counter()
+        for row in self.command("worker", "cursors", f"--config={self.data}/dev/worker.toml").splitlines()[1:]:
+            lags[row.split()[0]] += int(row.split()[3])
+        return lags
+
     def backup(self, action, *options, status=0):
         """Runs a backup command, and returns all its output."""
         fixed = {
@@ -55,6 +73,10 @@ class Fixture(Cluster):
 
     def newest_manifest(self):
         return json.loads(max(self.store.glob("*/*/manifest.json")).read_text())
+
+    def shard_ids(self):
+        status = json.loads(self.command("cluster", "status", "--output=json", caller="alice"))
+        return [shard["id"] for shard in status["shards"]]
 
     def nodes(self):
         return {node["name"]: node for node in json.loads(self.ready_file.read_text())["nodes"]}
