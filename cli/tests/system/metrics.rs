@@ -7,7 +7,8 @@ use hansard_proto::v1::Visibility;
 use crate::harness::{Cluster, Over, Person, eventually, get, metric, ready, shared};
 
 /// The allowed label names. None identifies a room, user or token.
-const LABELS: [&str; 21] = [
+const LABELS: [&str; 22] = [
+    "path",
     "service",
     "worker",
     "part",
