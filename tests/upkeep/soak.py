@@ -27,6 +27,8 @@ MAX_NODE_MEMORY = 600 * MB
 MAX_LOG_BYTES = (512 + 3 * 64) << 20
 # A message of `peak-hour` with its read marks, before compaction.
 MAX_BYTES_PER_MESSAGE = 2_000
+# The size of the state includes every write since the last flush.
+UNFLUSHED_BYTES = 32 * MB
 CACHES = "hansard_node_block_cache_bytes + hansard_node_write_buffer_bytes + hansard_node_log_cache_bytes"
 RESTARTED = "node2"
 
@@ -120,14 +122,20 @@ class Soak:
         stack.callback(monitor.stop)
         workers = self.start_workers(stack)
         scenario = "--scenario=peak-hour", f"--count={self.options.users}", f"--duration={seconds}s"
-        output = f"--ready-file={cluster.ready_file}", "--quiet"
-        load, started = stack.enter_context(self.process("load", "load", "users", *scenario, *output)), time.time()
+        load = stack.enter_context(
+            self.process("load", "load", "users", *scenario, f"--ready-file={cluster.ready_file}")
+        )
+        report = self.data / "logs/load.log"
+        with self.timed("all users sign in"):
+            wait("the load to begin", lambda: " run: " in report.read_text() or load.poll() is not None, 1_800, pause=1)
+        assert load.poll() is None, report.read_text()[-5_000:]
+        started = time.time()
         for step in range(45):
             time.sleep(max(0, started + seconds * (step + 1) / 45 - time.time()))
             self.operate(step)
         # The load test ends by reading all its rooms, which is not part of the steady state.
         self.check_resources(monitor, started, seconds)
-        self.check("load test passes", load.wait(1_800) == 0, (self.data / "logs/load.log").read_text())
+        self.check("load test passes", load.wait(1_800) == 0, report.read_text().rpartition("peak-hour:")[2])
         ended = [name for name, worker in workers.items() if worker.poll() is not None]
         self.check("workers keep running", not ended, ended)
         alerts = {series["metric"]["alertname"] for series in monitor.series('ALERTS{alertstate="firing"}', started)}
@@ -159,8 +167,8 @@ class Soak:
         memory = {name: round(max(values) / MB) for name, values in samples("process_resident_memory_bytes").items()}
         # The first node also hosts the search index and four other workers.
         self.check("peak memory", max(memory["node2"], memory["node3"]) < MAX_NODE_MEMORY / MB, memory)
-        # Each user writes every 192 s, and first joins 20 rooms.
-        allowed = self.options.users * 1.1 * (seconds / 192 + 20) * MAX_BYTES_PER_MESSAGE
+        # Each user writes every 192 s. A tenth more users connect through sockets.
+        allowed = self.options.users * 1.1 * seconds / 192 * MAX_BYTES_PER_MESSAGE + UNFLUSHED_BYTES
         for node, values in samples("hansard_node_state_bytes").items():
             growth = min(values[-len(values) // 10 :]) - values[0]
             self.check(f"state of {node}", growth <= allowed, f"{values[0] / MB:.0f} MB, {growth / MB:+.0f} MB")
@@ -190,7 +198,8 @@ class Soak:
                 "backup", "restore", f"--store={cluster.store}", "--by=Ann", "--by=Ben", "--keep-tokens", *target
             )
         with self.timed("comparison with the witness"):
-            print(cluster.command("audit", "verify", restored.data / "node1", f"--known={self.data}/witness"))
+            verdict = cluster.command("audit", "verify", restored.data / "node1", f"--known={self.data}/witness")
+        self.check("every witnessed entry is restored", "lost in the restore" not in verdict, verdict.splitlines()[-1])
         with restored:
             page = restored.call("alice", "ListHistory", room=self.room, pageSize=1_000)
             texts = {event["seq"]: event["text"] for event in page["events"] if event["seq"] in self.acked}
