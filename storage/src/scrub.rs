@@ -71,7 +71,9 @@ impl Store {
         let pending = self.inner.tables.begin_scrub()?;
         let log = &self.inner.log;
         let (done, rotated) = Durable::new(log);
-        log.begin_scrub(done).and_then(|()| rotated.wait()).map_err(|e| self.log_failed(&e))?;
+        log.begin_scrub(done).map_err(|e| self.log_failed(&e))?;
+        // The writer reports its own failures. A store that is being closed has not failed.
+        rotated.wait().map_err(|e| StoreError::Log(e.to_string()))?;
         Ok(Scrub {
             pending,
             segment: log.newest_segment(),

@@ -267,3 +267,17 @@ fn erasing_the_first_and_last_message_keeps_the_files_between() {
     let rewritten = before.iter().filter(|file| !file.exists()).count();
     assert!(rewritten < before.len() / 2, "{rewritten} of {} files", before.len());
 }
+
+#[test]
+fn scrub_that_begins_during_a_shutdown_continues_after_the_restart() {
+    let dir = tempfile::tempdir().unwrap();
+    let store = open_real(dir.path()).unwrap();
+    let shard = store.shard(id(1)).unwrap();
+    send(&shard, 1, "a secret");
+    erase(&shard, 2, 1);
+    store.close().unwrap();
+    assert!(store.begin_scrub().is_err());
+    drop((shard, store));
+    run_scrub(&open_real(dir.path()).unwrap());
+    assert_eq!(files_with(dir.path(), "a secret"), Vec::<PathBuf>::new());
+}

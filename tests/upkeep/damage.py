@@ -82,24 +82,30 @@ def two_nodes_are_repaired_under_load_without_a_failed_send(cluster):
     verify(cluster, "node1")
 
 
-def damage_that_stops_apply_or_a_compaction_is_repaired(cluster):
+def erase_on_a_damaged_follower(cluster, text):
+    """Damages only one node, because another node's repair would find the damage first."""
     room, seqs = old_messages(cluster)
-    for node in ("node1", "node2"):
-        damage(cluster, node, f"{node} text")
+    damage(cluster, "node2", "node2 text")
     for shard in cluster.shard_ids():
         cluster.command("cluster", "transfer", shard, "node3", caller="alice")
-    # The first node must read the message in order to erase it. The second rewrites its file afterwards.
-    cluster.call("alice", "EraseMessages", room=room, seqs=[seqs["node1 text"]], ground="GDPR 17")
-    for node in ("node1", "node2"):
-        wait_for_repair(cluster, node)
+    cluster.call("alice", "EraseMessages", room=room, seqs=[seqs[text]], ground="GDPR 17")
+    wait_for_repair(cluster, "node2")
     assert "damaged; restarting" in (cluster.data / "logs/node2.log").read_text()
 
     def is_erased():
         with contextlib.suppress(FileNotFoundError):
-            return all(b"ode1 text" not in path.read_bytes() for path in cluster.data.glob("node1/*/*"))
+            return all(text[1:].encode() not in path.read_bytes() for path in cluster.data.glob("node2/*/*"))
 
     wait("the erased text to leave the disk", is_erased, pause=1)
     verify(cluster, "node2")
+
+
+def damage_that_stops_apply_is_repaired(cluster):
+    erase_on_a_damaged_follower(cluster, "node2 text")
+
+
+def damage_that_stops_a_compaction_is_repaired(cluster):
+    erase_on_a_damaged_follower(cluster, "node1 text")
 
 
 def encrypted_node_is_repaired_on_request(cluster):
@@ -152,14 +158,12 @@ def unrepaired_damage_ends_no_node(cluster):
     assert all(node["pid"] for node in cluster.nodes().values()) and not cluster.metric("disk_damaged", "node3")
 
 
+UNVERIFIED = {"nodes": 3, "verify_bytes_per_second": 0, "forget_within_s": 20}
 SCENARIOS = {
     two_nodes_are_repaired_under_load_without_a_failed_send: {"nodes": 3, "shards": 2},
     unrepaired_damage_ends_no_node: {"nodes": 3, "auto_repair": "false"},
-    damage_that_stops_apply_or_a_compaction_is_repaired: {
-        "nodes": 3,
-        "verify_bytes_per_second": 0,
-        "forget_within_s": 20,
-    },
+    damage_that_stops_apply_is_repaired: UNVERIFIED,
+    damage_that_stops_a_compaction_is_repaired: UNVERIFIED,
     encrypted_node_is_repaired_on_request: {"nodes": 3, "flags": ["--sealed"], "blob_files": "true"},
     last_copy_is_kept: {},
     damaged_log_entry_is_purged_before_it_prevents_a_start: {},

@@ -137,9 +137,7 @@ impl Segments {
         }
         // Keep holding the lock, or the writer might take a file that is being deleted.
         state.scrubbing = true;
-        for spare in std::mem::take(&mut state.spares) {
-            self.disk.remove(&spare)?;
-        }
+        self.remove_spares(&mut state)?;
         if let Some((header, file)) = state.ready.take() {
             drop(file);
             self.disk.remove(&segment_name(header.segment))?;
@@ -154,12 +152,27 @@ impl Segments {
         Ok(())
     }
 
+    fn remove_spares(&self, state: &mut State) -> io::Result<()> {
+        while let Some(spare) = state.spares.last() {
+            self.remove_spare(spare)?;
+            state.spares.pop();
+        }
+        Ok(())
+    }
+
+    fn remove_spare(&self, name: &str) -> io::Result<()> {
+        self.disk
+            .remove(name)
+            .or_else(|error| if error.kind() == io::ErrorKind::NotFound { Ok(()) } else { Err(error) })
+    }
+
     /// Returns whether all segments before `below` and all spares have been deleted.
     pub(crate) fn old_files_removed(&self, below: u64) -> io::Result<bool> {
         let has_failed = !self.state().failed.is_empty();
         if has_failed {
             self.retire(Vec::new())?;
         }
+        self.remove_spares(&mut self.state())?;
         let names = self.disk.list(DIR)?;
         let is_old = |name: &String| match segment_number(name) {
             Some(number) => number < below,
@@ -257,22 +270,21 @@ impl Segments {
     /// segment file has a header.
     fn try_make(&self, header: SegmentHeader) -> io::Result<ReadySegment> {
         let spare = self.state().spares.pop();
-        let (name, file) = match spare {
-            Some(name) => match self.disk.open(&name) {
-                Ok(file) if file.len() == self.bytes => (name, file),
-                _ => {
-                    self.disk.remove(&name)?;
-                    self.create_zeroed(header.segment)?
-                }
-            },
-            None => self.create_zeroed(header.segment)?,
-        };
+        let file = spare.as_ref().and_then(|name| self.disk.open(name).ok()).filter(|file| file.len() == self.bytes);
+        let name = spare.clone().unwrap_or_else(|| spare_name(header.segment));
+        let create = || spare.map_or(Ok(()), |name| self.remove_spare(&name)).and_then(|()| self.create_zeroed(&name));
+        let made = file.map_or_else(create, Ok).and_then(|file| self.name_segment(&name, file, header));
+        // A scrub waits until the file is deleted, so it must not be forgotten.
+        made.inspect_err(|_| self.state().spares.push(name))
+    }
+
+    fn name_segment(&self, name: &str, file: Arc<dyn DiskFile>, header: SegmentHeader) -> io::Result<ReadySegment> {
         let zeros = vec![0; BLOCK as usize];
         file.write_at(BLOCK - header.slot(), &zeros)?;
         file.write_at(header.slot(), &header.encode())?;
         failpoint::io(Point::SegmentHeader)?;
         file.sync()?;
-        self.disk.rename(&name, &segment_name(header.segment))?;
+        self.disk.rename(name, &segment_name(header.segment))?;
         failpoint::io(Point::SegmentNamed)?;
         self.disk.sync_dir(DIR)?;
         Ok((header, file))
@@ -285,17 +297,10 @@ impl Segments {
         drop(self.changed.wait_timeout_while(self.state(), took * PAUSE_FACTOR, may_pause));
     }
 
-    fn create_zeroed(&self, number: u64) -> io::Result<(String, Arc<dyn DiskFile>)> {
-        let name = spare_name(number);
-        match failpoint::io(Point::SegmentCreate)
-            .and_then(|()| self.disk.create(&name, self.bytes, &|took| self.throttle(took)))
-        {
-            Ok(file) => Ok((name, file)),
-            Err(error) => {
-                let _ = self.disk.remove(&name);
-                Err(error)
-            }
-        }
+    fn create_zeroed(&self, name: &str) -> io::Result<Arc<dyn DiskFile>> {
+        failpoint::io(Point::SegmentCreate)
+            .and_then(|()| self.disk.create(name, self.bytes, &|took| self.throttle(took)))
+            .inspect_err(|_| drop(self.disk.remove(name)))
     }
 }
 
@@ -320,5 +325,17 @@ mod tests {
         fs::remove_dir(obstacle).unwrap();
         segments.begin_scrub().unwrap();
         assert!(segments.old_files_removed(3).unwrap());
+    }
+
+    #[test]
+    fn scrub_removes_a_spare_that_failed_to_become_a_segment() {
+        let dir = tempfile::tempdir().unwrap();
+        fs::create_dir_all(dir.path().join(segment_name(2))).unwrap();
+        let segments = Segments::new(Arc::new(RealDisk::new(dir.path())), 4 * BLOCK, 2, false, Box::new(|| false));
+        let header =
+            SegmentHeader { store: [1; 16], segment: 2, counter: 0, epoch: 0, synced: 0, first_live: 1, next: false };
+        assert!(segments.make(header).is_err() && dir.path().join(spare_name(2)).exists());
+        segments.begin_scrub().unwrap();
+        assert!(segments.old_files_removed(2).unwrap());
     }
 }

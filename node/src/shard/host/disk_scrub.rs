@@ -54,8 +54,8 @@ impl ShardHost {
             }
             match self.scrub_now(since, grace, within, std::mem::replace(&mut purged_damage, damage)).await {
                 Ok(()) => tracing::info!(took = ?started.elapsed(), "removed erased data from disk"),
-                // The store has reported the failure and terminates the process.
-                Err(error) => tracing::error!(%error, "failed to remove erased data from disk"),
+                // The store is closed, or has reported its failure and terminates the process.
+                Err(error) => tracing::info!(%error, "the removal of erased data continues after the restart"),
             }
             (grace, oldest) = (within.mul_f64(GRACE_SHARE), Some(started));
         }
