@@ -240,7 +240,7 @@ mod tests {
         let check = |world: &World| {
             let Ok(found) =
                 retention::erasable(&world.rows, ROOM, &[], |_, _| retention::MinRetentionState::Ended, &[3, 4]);
-            let Ok(due) = retention::due(&world.rows, ROOM, &[], 2, i64::MAX, 0, |_, _| 0);
+            let Ok(due) = retention::due(&world.rows, ROOM, &[], (2, u64::MAX), i64::MAX, 0, |_, _| 0);
             assert_eq!((&found.seqs, found.changed), (&due.seqs, due.changed));
             found.changed
         };

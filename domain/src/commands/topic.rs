@@ -87,7 +87,7 @@ mod tests {
         let topic = |text: &str| Content { topic: Some(text.into()), ..Content::default() };
         let create = Action::CreateRoom { room: ROOM, visibility: Visibility::Public, peer: None };
         world.run_at(4, ANN, create, &Content { name: Some("plans".into()), ..topic("old") }).unwrap();
-        let due = |world: &World| retention::due(&world.rows, ROOM, &[], 0, i64::MAX, 1, |_, _| 1).unwrap();
+        let due = |world: &World| retention::due(&world.rows, ROOM, &[], (0, u64::MAX), i64::MAX, 1, |_, _| 1).unwrap();
         assert!(due(&world).seqs.is_empty() && due(&world).restate.is_none());
         world.run_at(4, ANN, Action::SetTopic { room: ROOM }, &topic("new")).unwrap();
         let (person, name) = due(&world).restate.unwrap();
@@ -118,7 +118,8 @@ mod tests {
         assert_eq!(world.say(ANN, "hello"), Ok(4));
         let expire = Action::Expire { room: ROOM, holds: 0, changed: u64::MAX };
         let gone = |seq: &str| Content { gone: Some(seq.into()), through: Some("4".into()), ..Content::default() };
-        let due = |world: &World, now_us| retention::due(&world.rows, ROOM, &[], 0, now_us, 1, |_, _| 1).unwrap();
+        let due =
+            |world: &World, now_us| retention::due(&world.rows, ROOM, &[], (0, u64::MAX), now_us, 1, |_, _| 1).unwrap();
         world.run_at(3, PersonId::SYSTEM, expire, &gone("4")).unwrap();
         world.run_at(4, PersonId::SYSTEM, Action::RaiseLevel { level: 4 }, &Content::default()).unwrap();
         assert_eq!(due(&world, i64::MAX).seqs, [2]);

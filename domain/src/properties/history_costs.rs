@@ -10,6 +10,7 @@ use crate::model::content::Content;
 use crate::proposal::batch::Batch;
 use crate::proposal::command::{Action, Command};
 use crate::proposal::outcome::Outcome;
+use crate::read::kept_ranges::KeptRanges;
 use crate::read::retention::{self, MinRetentionState};
 use crate::read::{self, HistoryRequest, audit};
 use crate::shard::Shard;
@@ -49,13 +50,15 @@ fn commit(rows: &CountedRows<'_>, action: Action, content: &Content) -> Vec<Chan
 }
 
 /// Each job, and whether its cost depends on the entry index.
-const JOBS: [(&str, bool); 17] = [
+const JOBS: [(&str, bool); 19] = [
     ("Start a shard and send", false),
     ("Read the newest page", false),
     ("Read a thread", false),
     ("Count unread messages", false),
     ("Check search hits", false),
     ("Expire 100 messages", false),
+    ("Check 100 more held messages", false),
+    ("Check 100 more messages with a longer period", false),
     ("Read as an auditor", false),
     ("Erase an edited message", true),
     ("Find a user's messages to erase", true),
@@ -88,10 +91,12 @@ fn run(job: &str, rows: &CountedRows<'_>) -> Vec<Change> {
         "Check search hits" => assert_eq!(read::messages(rows, ANN, &[(ROOM, OLD), (ROOM, 100)]).unwrap().len(), 2),
         "Expire 100 messages" => {
             let now_us = crate::lookup::events::event(rows, ROOM, OLD + 100).unwrap().unwrap().time_us + 1;
-            let due = retention::due(rows, ROOM, &[], OLD, now_us, 1, |_, _| 1).unwrap();
-            assert_eq!((due.seqs.len(), due.has_kept), (100, false));
+            let due = retention::due(rows, ROOM, &[], (OLD, u64::MAX), now_us, 1, |_, _| 1).unwrap();
+            assert_eq!((due.seqs.len(), due.kept_until_us), (100, None));
             return commit(rows, Action::Expire { room: ROOM, holds: 0, changed: head }, &gone(&due.seqs));
         }
+        "Check 100 more held messages" => check_kept(rows, head, &scope, 1),
+        "Check 100 more messages with a longer period" => check_kept(rows, head, &[], i64::MAX / 2),
         "Read as an auditor" => {
             let request =
                 audit::ConversationRequest { after: 0, before: 0, limit: 50, at_us: i64::MAX - 1, as_written: false };
@@ -151,6 +156,24 @@ fn run(job: &str, rows: &CountedRows<'_>) -> Vec<Change> {
         _ => unreachable!("{job}"),
     }
     Vec::new()
+}
+
+/// Counts only the second of two passes of expiry over messages that all stay.
+fn check_kept(rows: &CountedRows<'_>, head: u64, holds: &[ResolvedExtent], keep_us: i64) {
+    let mut kept = KeptRanges::default();
+    for seq in [head - 110, head - 10] {
+        let (now_us, mut at) = (crate::lookup::events::event(rows, ROOM, seq).unwrap().unwrap().time_us + 1, Some(0));
+        rows.reads.set(0);
+        rows.bytes.set(0);
+        kept.start_pass(0, |_, _| keep_us);
+        while let Some(after) = at {
+            let (bounds, _) = kept.next_scan(after, now_us);
+            let due = retention::due(rows, ROOM, holds, bounds, now_us, 1, |_, _| keep_us).unwrap();
+            assert!(due.seqs.is_empty() && (due.next.is_some() || due.scanned == seq));
+            kept.record(bounds.0, &due);
+            at = due.next;
+        }
+    }
 }
 
 /// Returns the number of items on all pages.

@@ -16,6 +16,7 @@ mod followed;
 pub mod history;
 pub mod hooks;
 pub mod imported;
+pub mod kept_ranges;
 pub mod labels;
 pub mod link_preview;
 pub mod members;

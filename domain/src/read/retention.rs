@@ -259,8 +259,11 @@ pub struct Due {
     pub changed: u64,
     /// Every entry up to this seq is in `seqs` or has nothing left to expire.
     pub done: u64,
-    /// Whether an entry stays although it is older than the shortest period. Every later scan then starts before it.
-    pub has_kept: bool,
+    /// The last seq that the scan covered.
+    pub scanned: u64,
+    /// When the first of the scanned entries that stay expires, in microseconds UTC, if any stay. A held entry counts as
+    /// `i64::MAX`.
+    pub kept_until_us: Option<i64>,
     /// The seq after which to continue immediately, or `None` if all entries that are old enough were scanned.
     pub next: Option<u64>,
     /// When the next entry expires, in microseconds UTC.
@@ -270,6 +273,13 @@ pub struct Due {
     /// A name or topic that is still in use, with its author. It must be copied to a new entry before its own can
     /// expire.
     pub restate: Option<(PersonId, Content)>,
+}
+
+impl Due {
+    fn keep(&mut self, until_us: i64) {
+        self.kept_until_us = Some(self.kept_until_us.unwrap_or(i64::MAX).min(until_us));
+        self.next_us = self.next_us.min(until_us);
+    }
 }
 
 /// Returns the seq of a room's newest imported entry, or 0. Up to there, its entries do not expire in order.
@@ -287,12 +297,13 @@ fn kept_target<R: Rows>(rows: &R, room: RoomId, row: &EventRow) -> Result<Option
 /// Finds the entries of a room above `after` whose retention has ended, skipping those that an earlier scan finished.
 /// `keep_us` gives the retention period for an author and a time, in microseconds. `shortest_us` is its minimum.
 ///
-/// The scan ends at the first entry that is too young to expire, unless imported entries follow it.
+/// The scan pauses at the seq `last`. It ends at the first entry that is too young to expire, unless imported entries
+/// follow it.
 pub fn due<R: Rows>(
     rows: &R,
     room: RoomId,
     holds: &[ResolvedExtent],
-    after: u64,
+    (after, last): (u64, u64),
     now_us: i64,
     shortest_us: i64,
     mut keep_us: impl FnMut(PersonId, i64) -> i64,
@@ -300,7 +311,7 @@ pub fn due<R: Rows>(
     let (holds, mut old, mut left) = (views(rows, room, holds)?, Vec::new(), MAX_VISITED_ENTRIES);
     let with_labels = erases_labels(rows)?;
     let after = after.max(audit::expired(rows, room, with_labels)?);
-    let mut due = Due { done: after, next_us: i64::MAX, oldest_us: i64::MAX, ..Due::default() };
+    let mut due = Due { done: after, scanned: after, next_us: i64::MAX, oldest_us: i64::MAX, ..Due::default() };
 
     let state = if with_labels { super::room(rows, room)? } else { None };
     let imported_seq = if shortest_us == i64::MAX { 0 } else { last_imported(rows, room)? };
@@ -329,14 +340,11 @@ pub fn due<R: Rows>(
             };
             match ends_us <= now_us {
                 true => old.push((seq, row)),
-                false => {
-                    due.has_kept = true;
-                    due.next_us = due.next_us.min(ends_us);
-                }
+                false => due.keep(ends_us),
             }
         }
-        due.done = if due.has_kept { due.done } else { seq };
-        let has_budget = left > 0 && old.len() < MAX_ERASED;
+        (due.done, due.scanned) = (if due.kept_until_us.is_some() { due.done } else { seq }, seq);
+        let has_budget = left > 0 && old.len() < MAX_ERASED && seq < last;
         due.next = (!has_budget).then_some(seq);
         has_budget
     })?;
@@ -349,7 +357,7 @@ pub fn due<R: Rows>(
             _ => vec![(seq, row)],
         };
         if number > 0 && (spent > MAX_VISITED_ENTRIES as u64 || due.seqs.len() + entries.len() > MAX_ERASED) {
-            (due.done, due.next) = (due.done.min(seq - 1), Some(seq - 1));
+            (due.done, due.scanned, due.next) = (due.done.min(seq - 1), seq - 1, Some(seq - 1));
             break;
         }
         for (entry, row) in entries {
@@ -363,9 +371,8 @@ pub fn due<R: Rows>(
             }
             let in_use = state.as_ref().filter(|_| entry == 1).map(|state| labels::in_use(state, entry, &row));
             if held || ends_us > now_us {
-                due.has_kept = true;
+                due.keep(if held { i64::MAX } else { ends_us });
                 due.done = due.done.min(seq - 1);
-                due.next_us = if held { due.next_us } else { due.next_us.min(ends_us) };
             } else if let Some(in_use) = in_use.filter(|content| *content != Content::default()) {
                 (due.done, due.restate) = (due.done.min(seq - 1), Some((row.actor, in_use)));
             } else {

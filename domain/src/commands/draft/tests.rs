@@ -175,7 +175,7 @@ fn erasure_of_a_user_and_retention_cover_every_version() {
     let (ended, request) = (|_, _| MinRetentionState::Ended, RequestId::from_bytes([1; 16]));
     assert_eq!(retention::erasable_by_author(&world.rows, ROOM, &[], ended, (BOB, 0), request).unwrap().seqs, [3, 4]);
     let now_us = world.pass_hours(1);
-    assert_eq!(retention::due(&world.rows, ROOM, &[], 0, now_us, 1, |_, _| 1).unwrap().seqs, [3, 4]);
+    assert_eq!(retention::due(&world.rows, ROOM, &[], (0, u64::MAX), now_us, 1, |_, _| 1).unwrap().seqs, [3, 4]);
 }
 
 // Promise rolling-upgrades.

@@ -241,7 +241,7 @@ fn definition_expires_only_after_the_webhook_is_revoked() {
     let mut world = World::with_hook(HookKind::Command);
     let expiring = |world: &mut World, hours| {
         let now_us = world.pass_hours(hours);
-        let Ok(due) = retention::due(&world.rows, ROOM, &[], 0, now_us, HOUR_US, |_, _| HOUR_US);
+        let Ok(due) = retention::due(&world.rows, ROOM, &[], (0, u64::MAX), now_us, HOUR_US, |_, _| HOUR_US);
         due.seqs
     };
     assert!(expiring(&mut world, 2).is_empty());

@@ -159,7 +159,7 @@ fn previews_are_erased_and_expire_with_their_message() {
         let mut world = previewed();
         let version = edit(&mut world, "https://b.example");
         assert_eq!(record(&mut world, version, "https://b.example", "Falcon leaves"), Ok(6));
-        let Ok(due) = retention::due(&world.rows, ROOM, &[], 2, i64::MAX, 0, |_, _| 0);
+        let Ok(due) = retention::due(&world.rows, ROOM, &[], (2, u64::MAX), i64::MAX, 0, |_, _| 0);
         assert_eq!(due.seqs, [3]);
         let content = Content { gone: Some("3".into()), reason, ..Content::default() };
         assert_eq!(world.run_at(4, PersonId::SYSTEM, action, &content), Ok(7));
@@ -177,7 +177,7 @@ fn hold_on_a_word_in_a_preview_protects_its_message() {
     for (word, held, erased) in [("falcon", vec![3], vec![]), ("heron", vec![], vec![3])] {
         let holds = [ResolvedExtent { words: vec![word.into()], until_us: i64::MAX, ..ResolvedExtent::default() }];
         let Ok(found) = retention::erasable(&world.rows, ROOM, &holds, |_, _| MinRetentionState::Ended, &[3, 4]);
-        let Ok(due) = retention::due(&world.rows, ROOM, &holds, 2, i64::MAX, 0, |_, _| 0);
+        let Ok(due) = retention::due(&world.rows, ROOM, &holds, (2, u64::MAX), i64::MAX, 0, |_, _| 0);
         assert_eq!((found.held, &found.seqs, &due.seqs), (held, &erased, &erased), "{word}");
     }
 }

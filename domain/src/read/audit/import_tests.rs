@@ -72,7 +72,8 @@ impl Imported {
 
     /// Returns what is due under a retention period of 100 days.
     fn due(&self, holds: &[ResolvedExtent]) -> Due {
-        let Ok(due) = retention::due(&self.world.rows, ROOM, holds, 0, NOW_US, 100 * DAY_US, |_, _| 100 * DAY_US);
+        let Ok(due) =
+            retention::due(&self.world.rows, ROOM, holds, (0, u64::MAX), NOW_US, 100 * DAY_US, |_, _| 100 * DAY_US);
         due
     }
 

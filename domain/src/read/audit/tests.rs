@@ -179,7 +179,8 @@ fn keyword_hold_protects_message_if_any_version_matches() {
     assert_eq!(held(&[ResolvedExtent { rooms: vec![RoomId::default()], ..words }]), (vec![3, 4], vec![]));
     let now_us = time(&world, 5) + 10;
     let due = |holds: &[ResolvedExtent], keep_us| {
-        let Ok(due) = crate::read::retention::due(&world.rows, ROOM, holds, 0, now_us, keep_us, |_, _| keep_us);
+        let Ok(due) =
+            crate::read::retention::due(&world.rows, ROOM, holds, (0, u64::MAX), now_us, keep_us, |_, _| keep_us);
         (due.seqs, due.done, due.next)
     };
     assert_eq!(due(&[], 0), (vec![3, 4], 5, None), "the edit expires with its message");

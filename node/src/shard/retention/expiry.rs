@@ -9,14 +9,15 @@ use hansard_domain::level::{ACCOUNTS, EXPIRED_THROUGH, GOVERNED_CONTENT};
 use hansard_domain::limits::MAX_ERASED;
 use hansard_domain::meta::compliance::audit::{ResolvedExtent, RetentionTarget, retention};
 use hansard_domain::read::QueueCursor;
+use hansard_domain::read::kept_ranges::KeptRanges;
 use hansard_domain::read::profile::ProfileChanges;
 use hansard_domain::read::profile_emoji::ProfileEmoji;
 use hansard_domain::read::retention::{self, Due};
 use hansard_domain::{Action, Content, Outcome, RoomId, RuleId};
 use hansard_storage::ShardRows;
-use tokio::time::Instant;
+use tokio::time::{Instant, sleep};
 
-use super::periods::{Retention, max_expiry_delay_us};
+use super::periods::{Retention, batch_time_us, max_expiry_delay_us};
 use crate::shard::handle::ShardHandle;
 use crate::shard::propose::batch::Permitted;
 
@@ -24,6 +25,11 @@ const ROOMS_PER_ROUND: usize = 1_000;
 
 /// The time limit of one expiry round, so that the shard's other periodic work is not starved.
 const ROUND_TIME_LIMIT: Duration = Duration::from_secs(2);
+
+/// After each erasure, expiry pauses for this many times its duration, up to `MAX_PAUSE`. Erasing reads cold rows during
+/// apply, and all shards expire at the same time, so users' messages would otherwise queue behind them.
+const PAUSE_FACTOR: u32 = 8;
+const MAX_PAUSE: Duration = Duration::from_millis(500);
 
 /// The progress of expiry in one room.
 #[derive(Clone, Copy, Default)]
@@ -58,6 +64,9 @@ pub(in crate::shard) struct Expiry {
     /// Whether the scans include room names and topics. They start again when this changes.
     with_labels: bool,
     rooms: HashMap<RoomId, Progress>,
+    kept: HashMap<RoomId, KeptRanges>,
+    /// The holds for which `kept` is valid.
+    held: Vec<ResolvedExtent>,
     after: Option<RoomId>,
     /// Where and when (microseconds UTC) the scan of withheld texts resumes.
     withheld: (QueueCursor, i64),
@@ -82,6 +91,9 @@ impl ShardHandle {
         if (&rules, revision, with_labels) != (&expiry.rules, expiry.holds, expiry.with_labels) {
             *expiry = Expiry { rules, holds: revision, with_labels, ..Expiry::default() };
         }
+        if held != expiry.held {
+            (expiry.held, expiry.kept) = (held, HashMap::new());
+        }
         let until = Instant::now() + ROUND_TIME_LIMIT;
         while Instant::now() < until && expiry.withheld.1 <= now_us {
             match self.expire_withheld(&expiry.rules, expiry.withheld.0, now_us).await {
@@ -101,7 +113,7 @@ impl ShardHandle {
         for (room, imported) in rooms.items.into_iter().zip(imported) {
             let mut progress = expiry.rooms.get(&room).copied().unwrap_or_default().with_imported(imported, now_us);
             while Instant::now() < until && (progress.at.is_some() || progress.wake_us <= now_us) {
-                match self.expire_some(room, expiry, &held, progress, now_us).await {
+                match self.expire_some(room, expiry, progress, now_us).await {
                     Some(next) => progress = next,
                     None => {
                         expiry.rooms.insert(room, progress);
@@ -114,25 +126,25 @@ impl ShardHandle {
     }
 
     /// Runs one step of expiry in a room. Returns `None` if it cannot be done now.
-    async fn expire_some(
-        &self,
-        room: RoomId,
-        expiry: &Expiry,
-        held: &[ResolvedExtent],
-        before: Progress,
-        now_us: i64,
-    ) -> Option<Progress> {
-        let held = if bug::is(Bug::ExpiryIgnoresHolds) { Vec::new() } else { held.to_vec() };
-        let from = before.at.unwrap_or(before.done);
+    async fn expire_some(&self, room: RoomId, expiry: &mut Expiry, before: Progress, now_us: i64) -> Option<Progress> {
+        let held = if bug::is(Bug::ExpiryIgnoresHolds) { Vec::new() } else { expiry.held.clone() };
+
         let mut periods = Retention::new(&expiry.rules, self.people().meta().ok()?, self.rows()).ok()?;
         let shortest_us = periods.shortest_us(room);
         let meta = self.people().meta().ok()?;
+        let mut kept = expiry.kept.remove(&room).unwrap_or_default();
+        let had_kept = !kept.is_empty();
         let scan = move |rows: &ShardRows| {
+            if before.at.is_none() {
+                kept.start_pass(before.done, |person, time_us| periods.of(room, person, time_us));
+            }
+            let ((from, last), skipped_us) = kept.next_scan(before.at.unwrap_or(before.done), now_us);
             let profile = meta.as_ref().map(|meta| ProfileChanges::load(rows, meta, room, from)).transpose()?;
             let emoji = ProfileEmoji::load(rows, meta.as_ref(), room, from)?;
             let (held, longest_us) = (emoji.extend_holds(held), periods.longest_us());
             let keep_us = |person, time_us: i64| {
                 let (keep_us, age_us) = (periods.of(room, person, time_us), now_us.saturating_sub(time_us));
+                kept.note_period(person, time_us, keep_us);
                 let keep_us = keep_us.max(emoji.keep_us(time_us, now_us, longest_us));
                 match profile.as_ref().map_or(Ok(false), |profile| profile.is_in_use(time_us, now_us)) {
                     Ok(false) => keep_us,
@@ -144,28 +156,28 @@ impl ShardHandle {
                     }
                 }
             };
-            let due = retention::due(rows, room, &held, from, now_us, shortest_us, keep_us)?;
-            periods.failed.map_or(Ok(due), Err)
+            let due = retention::due(rows, room, &held, (from, last), now_us, shortest_us, keep_us)?;
+            let due = Due { next_us: due.next_us.min(skipped_us), ..due };
+            periods.failed.map_or(Ok((due, from, kept)), Err)
         };
-        let Due { seqs, changed, done, has_kept, next, next_us, oldest_us, restate } =
-            self.read_applied(scan).await.ok()?;
-        if let Some((person, label)) = restate {
+        let (due, from, mut kept) = self.read_applied(scan).await.ok()?;
+        let Due { ref seqs, changed, done, kept_until_us, next, next_us, oldest_us, .. } = due;
+        if let Some((person, label)) = due.restate {
             let outcome = self
                 .put_system(self.system_command(Action::Restate { room, person }, &label, RuleId::RetentionEnds))
                 .await;
             return matches!(outcome, Ok(Outcome::Committed { .. })).then_some(before);
         }
-        // A scan must read all imported, held and longer-lived entries again. Instead of scanning at each expiry and
+        // A scan must read some imported, held or longer-lived entries again. Instead of scanning at each expiry and
         // postponing the erasure, the scan itself is postponed, by the same delay.
-        let is_unordered = before.done < before.imported || has_kept || from != before.done;
-        let delay_us = max_expiry_delay_us(shortest_us);
-        let next_us = if is_unordered { next_us.saturating_add(delay_us) } else { next_us };
+        let is_unordered = before.done < before.imported || had_kept || kept_until_us.is_some() || from != before.done;
+        let next_us = if is_unordered { batch_time_us(next_us, shortest_us) } else { next_us };
         // Messages written from now on expire after the shortest retention period at the earliest.
         let mut wake_us = next_us.min(now_us.saturating_add(shortest_us));
         if before.at.is_some() {
             wake_us = wake_us.min(before.wake_us);
         }
-        let late_us = oldest_us.saturating_add(delay_us);
+        let late_us = batch_time_us(oldest_us, shortest_us);
         let postpone = !is_unordered && seqs.len() < MAX_ERASED / 2 && late_us > now_us;
         let done = if from == before.done && !postpone { done } else { before.done };
         if postpone {
@@ -180,10 +192,18 @@ impl ShardHandle {
             let level = self.level();
             let can_record = level >= EXPIRED_THROUGH && (expiry.with_labels || level < GOVERNED_CONTENT);
             let through = (done > before.done && can_record).then(|| done.to_string());
-            let content = Content { gone: Some(seqs_text(&seqs)), through, ..Content::default() };
+            let content = Content { gone: Some(seqs_text(seqs)), through, ..Content::default() };
             let expire = Action::Expire { room, holds: expiry.holds, changed };
             let expire = Permitted { level, ..self.system_command(expire, &content, RuleId::RetentionEnds) };
+            let started = Instant::now();
             let Ok(Outcome::Committed { .. }) = self.put_system(expire).await else { return None };
+            sleep((started.elapsed() * PAUSE_FACTOR).min(MAX_PAUSE)).await;
+        }
+        if is_unordered {
+            kept.record(from.max(done), &due);
+        }
+        if !kept.is_empty() {
+            expiry.kept.insert(room, kept);
         }
         Some(Progress { done, at: next, wake_us, ..before })
     }

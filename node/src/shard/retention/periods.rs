@@ -22,6 +22,13 @@ pub(super) fn max_expiry_delay_us(period_us: i64) -> i64 {
     (period_us / 30).min(DAY_US)
 }
 
+/// Returns when a message whose period ends at `due_us` expires at the latest. All rooms use the same times, because
+/// rooms share the files that an expiry rewrites.
+pub(super) fn batch_time_us(due_us: i64, period_us: i64) -> i64 {
+    let delay_us = max_expiry_delay_us(period_us).max(1);
+    due_us.checked_add(delay_us).map_or(i64::MAX, |late_us| late_us - late_us.rem_euclid(delay_us))
+}
+
 /// The retention rules, with a cache of each writer's period. All times are microseconds.
 pub(super) struct Retention {
     rooms: HashMap<RoomId, i64>,
@@ -135,5 +142,17 @@ impl Retention {
         }
         let periods = groups.into_iter().filter_map(|id| self.groups.get(&GroupId::from_bytes(id)));
         Ok(periods.copied().max().unwrap_or(self.default_us))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn messages_that_are_due_on_the_same_day_expire_together() {
+        const DAY_US: i64 = 86_400_000_000;
+        let times = [DAY_US, 2 * DAY_US - 1, 2 * DAY_US, i64::MAX].map(|due_us| batch_time_us(due_us, 90 * DAY_US));
+        assert_eq!(times, [2 * DAY_US, 2 * DAY_US, 3 * DAY_US, i64::MAX]);
     }
 }
