@@ -4,7 +4,7 @@ use hansard_client::RequestId;
 use hansard_client::v1::{CreateRoomRequest, CreateRoomResponse};
 
 use crate::failover::{approve_open_request, connect, json, printed, run, until_status_shows};
-use crate::harness::{BOSTON, Cluster, DENVER, eventually};
+use crate::harness::{BOSTON, Browser, Cluster, DENVER, eventually};
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn decommission_that_reduces_redundancy_warns_and_is_reported() {
@@ -48,6 +48,10 @@ async fn confined_shard_without_a_home_gives_final_acks_only_from_two_sites() {
     cluster.dev(&["partition", "bangalore", "--quiet"]);
     assert!(bob.is_provisional(&bob.send(&room.id, "only in Denver").await.unwrap()));
     assert!(create().await.provisional);
+    let bearer = format!("authorization: Bearer {}", cluster.token("bob"));
+    let url = format!("{}/api/chat.postMessage", cluster.ready.routers[DENVER].url);
+    let posted = Browser::new().request(&["-H", &bearer, "-d", &format!("channel={}&text=alert", room.id), &url]);
+    assert_eq!(posted.header("hansard-provisional"), ["true"], "{}", posted.body);
     // An erasure has no field for the mark, so it shows that the dispatcher marks any change.
     let erased = operator(&format!("audit erase {} 2 --ground test", room.id));
     assert!(erased.contains("this change is provisional"), "{erased}");

@@ -8,7 +8,6 @@ use axum::Extension;
 use axum::body::Body;
 use axum::extract::State;
 use axum::response::Response;
-use hansard_proto::methods::PROVISIONAL_HEADER;
 use hansard_proto::rpc::Status;
 use hansard_router_base::http_util::{body, response};
 use hansard_router_base::limits::UNARY_TIMEOUT;
@@ -42,12 +41,8 @@ pub(super) async fn handle(
 async fn call_method(edge: &Edge, peer: &PeerInfo, method: &str, request: Request<Body>) -> Result<Response, Status> {
     let (who, slots) = edge.admission.admit(request.headers(), Some(peer), method == unary::STATUS).await?;
     let body = body::read(request.into_body(), unary::request_bytes(method)).await?;
-    let (json, provisional) = unary::call_json(edge, &who, method, body).await?;
-    let mut response = response::json(StatusCode::OK, Body::new(PermitBody::new(json, slots)));
-    if provisional {
-        response.headers_mut().insert(PROVISIONAL_HEADER, http::HeaderValue::from_static("true"));
-    }
-    Ok(response)
+    let json = unary::call_json(edge, &who, method, body).await?;
+    Ok(response::json(StatusCode::OK, Body::new(PermitBody::new(json, slots))))
 }
 
 /// Returns the fully qualified method name for a request path.

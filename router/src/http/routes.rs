@@ -2,13 +2,15 @@
 
 use std::sync::Arc;
 
-use ::http::StatusCode;
+use ::http::{HeaderValue, StatusCode};
 use axum::Router;
-use axum::extract::State;
-use axum::middleware::map_response;
+use axum::extract::{Request, State};
+use axum::middleware::{Next, from_fn, map_response};
 use axum::response::{IntoResponse, Response};
 use axum::routing::{any, get, post};
+use hansard_proto::methods::PROVISIONAL_HEADER;
 use hansard_router_base::http_util::response;
+use hansard_router_base::upstream::marks;
 use hansard_router_identity::sign_in;
 
 use super::{archive, call, files, hooks, openapi, policy, scim, slack_api};
@@ -28,6 +30,7 @@ pub(super) fn table(edge: Arc<Edge>) -> Router {
         .merge(sign_in::routes().with_state(edge.sign_in.clone()))
         .merge(crate::files::routes())
         .fallback(files::handle)
+        .layer(from_fn(mark_provisional))
         .layer(map_response(add_security_headers))
         .with_state(edge)
 }
@@ -37,6 +40,14 @@ async fn logo(State(edge): State<Arc<Edge>>) -> Response {
         Some(logo) => logo.response(),
         None => (StatusCode::NOT_FOUND, "This router has no company_logo.\n").into_response(),
     }
+}
+
+async fn mark_provisional(request: Request, next: Next) -> Response {
+    let (mut response, marks) = marks::collect(next.run(request)).await;
+    if marks.provisional && response.status().is_success() {
+        response.headers_mut().insert(PROVISIONAL_HEADER, HeaderValue::from_static("true"));
+    }
+    response
 }
 
 async fn add_security_headers(mut response: Response) -> Response {

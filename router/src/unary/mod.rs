@@ -133,14 +133,9 @@ pub(crate) async fn call_bytes(edge: &Edge, who: &Principal, method: &str, body:
 }
 
 /// Handles a plain HTTP call, whose request and response are ProtoJSON.
-pub(crate) async fn call_json(
-    edge: &Edge,
-    who: &Principal,
-    method: &str,
-    body: Vec<u8>,
-) -> Result<(String, bool), Status> {
-    let (response, provisional) = call(edge, who, 0, method, Body::Json(body)).await?;
-    json::encode_dynamic(&(response.full_name)(), &response.bytes).map(|json| (json, provisional)).map_err(|error| {
+pub(crate) async fn call_json(edge: &Edge, who: &Principal, method: &str, body: Vec<u8>) -> Result<String, Status> {
+    let (response, _) = call(edge, who, 0, method, Body::Json(body)).await?;
+    json::encode_dynamic(&(response.full_name)(), &response.bytes).map_err(|error| {
         tracing::error!(%error, method, "failed to encode a response as JSON");
         status::new(Code::Internal, reason::INTERNAL, "this router cannot encode the response as JSON")
     })

@@ -3,7 +3,7 @@
 import asyncio
 import itertools
 import secrets
-from collections.abc import Mapping
+from collections.abc import Callable, Mapping
 from typing import TypeVar
 
 from google.protobuf.any_pb2 import Any
@@ -19,10 +19,12 @@ MAX_CALLS_IN_FLIGHT = 64
 MAX_CLIENT_FRAME_BYTES = 64 << 10
 
 Response = TypeVar("Response", bound=Message)
+ProvisionalHandler = Callable[[str, str | None], object]
 
 
 class Caller:
-    def __init__(self, connection: Connection) -> None:
+    def __init__(self, connection: Connection, on_provisional: ProvisionalHandler | None) -> None:
+        self._on_provisional = on_provisional
         self._connection = connection
         self._slots = asyncio.Semaphore(MAX_CALLS_IN_FLIGHT)
         self._id_prefix = secrets.token_hex(10)
@@ -42,13 +44,17 @@ class Caller:
 
     async def invoke(self, method: str, request: Message, response_type: type[Response]) -> Response:
         request_id = getattr(request, "request_id", None)
-        body = await self._settle(method, encode(method, request), request_id)
+        reply = await self._settle(method, encode(method, request), request_id)
+        if reply.provisional and self._on_provisional:
+            # The event loop reports an error in the handler, which must not make a committed call fail.
+            asyncio.get_running_loop().call_soon(self._on_provisional, method, request_id)
+            await asyncio.sleep(0)
         try:
-            return response_type.FromString(body.value)
+            return response_type.FromString(reply.body.value)
         except DecodeError as error:
             raise unknown_outcome(Failure(f"the response is malformed: {error}"), request_id) from None
 
-    async def _settle(self, method: str, body: Any, request_id: str | None) -> Any:
+    async def _settle(self, method: str, body: Any, request_id: str | None) -> v1.Reply:
         connection, backoff = self._connection, Backoff()
         failure: Failure | None = None
         may_have_committed = False

@@ -10,6 +10,7 @@ from typing import Self
 
 from hansard import v1
 from hansard._backoff import Backoff
+from hansard._calls import ProvisionalHandler
 from hansard._connection import Connection
 from hansard._errors import ClosedError, InvalidError, RefusedError, UnreachableError
 from hansard._generated.api import Api
@@ -47,6 +48,8 @@ class Client:
         timeout: The seconds for which `connect` and each request are retried.
         on_lost: A plain function that receives an error if a change with a provisional ack cannot be resent. By
             default, the error is logged.
+        on_provisional: A plain function that receives the method and the request id of any call that made a
+            provisional change, before that call returns.
     """
 
     def __init__(
@@ -57,9 +60,10 @@ class Client:
         ca: str | os.PathLike[str] | None = None,
         timeout: float = 30.0,
         on_lost: LossHandler = log_loss,
+        on_provisional: ProvisionalHandler | None = None,
     ) -> None:
         self._connection = Connection(Settings(url, token, ca, timeout))
-        self._caller = ResendingCaller(self._connection, on_lost)
+        self._caller = ResendingCaller(self._connection, on_lost, on_provisional)
         self.api = Api(self._caller)
         """Every unary method of the protocol, such as `api.create_room(name="builds")`."""
 

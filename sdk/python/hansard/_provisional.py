@@ -11,7 +11,7 @@ from dataclasses import dataclass, field
 from google.protobuf.message import Message
 
 from hansard import v1
-from hansard._calls import Caller, Response
+from hansard._calls import Caller, ProvisionalHandler, Response
 from hansard._connection import Connection
 from hansard._errors import HansardError, RefusedError, UnknownOutcomeError
 from hansard._generated.api import Api
@@ -58,8 +58,8 @@ class Room:
 
 
 class ResendingCaller(Caller):
-    def __init__(self, connection: Connection, on_lost: LossHandler) -> None:
-        super().__init__(connection)
+    def __init__(self, connection: Connection, on_lost: LossHandler, on_provisional: ProvisionalHandler | None) -> None:
+        super().__init__(connection, on_provisional)
         self._api = Api(self)
         self._on_lost = on_lost
         self._rooms: dict[str, Room] = {}

@@ -48,7 +48,7 @@ class Session:
         self._socket = socket
         self._outgoing: asyncio.Queue[bytes] = asyncio.Queue()
         self._call_ids = itertools.count(1)
-        self._calls: dict[int, asyncio.Future[Any | Failure]] = {}
+        self._calls: dict[int, asyncio.Future[v1.Reply | Failure]] = {}
         self._silent_intervals = 0
         self._ended: asyncio.Future[Failure] = asyncio.get_running_loop().create_future()
 
@@ -112,7 +112,7 @@ class Session:
     def abort(self) -> None:
         self._socket.transport.abort()
 
-    async def call(self, method: str, body: Any) -> Any | Failure:
+    async def call(self, method: str, body: Any) -> v1.Reply | Failure:
         """Makes one attempt of a call. The session must be open."""
         call_id = next(self._call_ids)
         self._calls[call_id] = asyncio.get_running_loop().create_future()
@@ -136,7 +136,7 @@ class Session:
             for call_id in self._calls:
                 self._resolve(call_id, Failure(f"the session ended: {failure.message}"))
 
-    def _resolve(self, call_id: int, outcome: Any | Failure) -> None:
+    def _resolve(self, call_id: int, outcome: v1.Reply | Failure) -> None:
         if (reply := self._calls.get(call_id)) and not reply.done():
             reply.set_result(outcome)
 
@@ -175,7 +175,7 @@ class Session:
             case "gap":
                 self.subscriptions.on_entry(frame.gap, size)
             case "reply" if frame.reply.HasField("body"):
-                self._resolve(frame.reply.id, frame.reply.body)
+                self._resolve(frame.reply.id, frame.reply)
             case "reply" if frame.reply.HasField("status"):
                 self._resolve(frame.reply.id, Failure.from_status(frame.reply.status))
             case "unfollowed" if frame.unfollowed.HasField("status"):

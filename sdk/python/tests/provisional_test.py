@@ -33,6 +33,16 @@ async def check(peer: Peer, states: dict[int, v1.CommitState]) -> None:
 
 
 class ProvisionalTest(RouterTest):
+    async def test_any_provisional_call_is_reported_before_it_returns(self) -> None:
+        handler = mock.Mock()
+        client, peer = await self.connect(hansard.Client(self.url, "token", on_provisional=handler))
+        for provisional in (False, True):
+            erased = self.start(client.api.erase_messages(room=ROOM))
+            call_id, request = await peer.call(v1.EraseMessagesRequest)
+            await peer.send(reply=v1.Reply(id=call_id, provisional=provisional, body={}))
+            await erased
+        handler.assert_called_once_with("hansard.v1.AuditService/EraseMessages", request.request_id)
+
     async def test_lost_changes_are_resent_in_order_with_their_ids_and_new_targets(self) -> None:
         client, peer = await self.connect()
         await send(client, peer, 4)

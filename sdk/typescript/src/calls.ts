@@ -29,6 +29,8 @@ export interface Method<Input extends DescMessage, Output extends DescMessage> {
   readonly output: Output;
 }
 
+export type ProvisionalHandler = (method: string, requestId: string | undefined) => void;
+
 interface Call extends EncodedRequest {
   method: string;
   resolve(body: Any): void;
@@ -43,6 +45,7 @@ interface Call extends EncodedRequest {
 
 export class Calls {
   readonly #link: Link;
+  readonly #onProvisional: ProvisionalHandler | undefined;
   /** All unsettled calls, oldest first. */
   readonly #pending = new Set<Call>();
   /** The calls that wait for a session or a free slot. */
@@ -53,8 +56,9 @@ export class Calls {
   #isOnline = false;
   #endedBy: HansardError | undefined;
 
-  constructor(link: Link) {
+  constructor(link: Link, onProvisional?: ProvisionalHandler) {
     this.#link = link;
+    this.#onProvisional = onProvisional;
   }
 
   async invoke<Output extends DescMessage>(
@@ -91,9 +95,10 @@ export class Calls {
     this.#ready = new Set(this.#pending);
   }
 
-  onReply({ id, outcome }: Reply): void {
+  onReply({ id, outcome, provisional }: Reply): void {
     const call = this.#inFlight.get(id);
     if (call && this.#pending.has(call)) {
+      if (provisional) queueMicrotask(() => this.#onProvisional?.(call.method, call.requestId));
       if (outcome.case === 'body') this.#settle(call).resolve(outcome.value);
       else this.#onFault(call, faultOf(outcome.value));
     }

@@ -1,6 +1,6 @@
 // The client: typed calls, follows and conveniences on top of one session.
 import type { DescMessage, MessageInitShape, MessageShape } from '@bufbuild/protobuf';
-import { Calls, type Method } from './calls.js';
+import { Calls, type Method, type ProvisionalHandler } from './calls.js';
 import { encodeRequest } from './encode.js';
 import { HansardError } from './errors.js';
 import { type Follow, Follows } from './follows.js';
@@ -27,6 +27,8 @@ export interface ConnectOptions {
   deadlineMs?: number | undefined;
   /** Called if a change with a provisional ack cannot be resent. By default, the error is written to the console. */
   onLost?: LossHandler | undefined;
+  /** Called before any call that made a provisional change resolves. */
+  onProvisional?: ProvisionalHandler | undefined;
 }
 
 export interface CallOptions {
@@ -57,7 +59,8 @@ export class Client {
   readonly #listeners = new Set<(frame: ServerFrame) => void>();
   readonly #deadlineMs: number;
 
-  private constructor({ url, token, deadlineMs = DEFAULT_DEADLINE_MS, onLost = logLoss }: ConnectOptions, dial: Dial) {
+  private constructor(options: ConnectOptions, dial: Dial) {
+    const { url, token, deadlineMs = DEFAULT_DEADLINE_MS, onLost = logLoss, onProvisional } = options;
     const urls = [...new Set([url ?? []].flat().map(socketUrl))];
     if (urls.length === 0) throw new HansardError('invalid', 'no router specified: pass `url`');
     if (!token) throw new HansardError('invalid', 'no token specified: pass `token`');
@@ -82,7 +85,7 @@ export class Client {
         },
       },
     );
-    this.#calls = new Calls(this.#link);
+    this.#calls = new Calls(this.#link, onProvisional);
     this.#follows = new Follows(this.#link);
     this.provisional = new Provisional(
       (method, request) => this.#calls.invoke(method, encodeRequest(method.input, request), DEFAULT_DEADLINE_MS),

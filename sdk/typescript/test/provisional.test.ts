@@ -125,3 +125,15 @@ test('a room list that a partition has shortened is not taken for the whole', as
   await Promise.all(hidden);
   assert.equal((await near).id, ROOM);
 });
+
+test('any provisional call is reported before it resolves', async t => {
+  const reported: unknown[] = [];
+  const { client, peer } = await session(t, { onProvisional: (...call) => reported.push(call) });
+  for (const id of [1n, 2n]) {
+    const called = client.call(RoomService.method.createRoom, { name: 'room' });
+    const { request } = await peer.expectCall(RoomService.method.createRoom);
+    peer.send({ case: 'reply', value: { id, provisional: id === 2n, outcome: { case: 'body', value: {} } } });
+    await called;
+    assert.deepEqual(reported, id === 2n ? [['hansard.v1.RoomService/CreateRoom', request.requestId]] : []);
+  }
+});

@@ -17,9 +17,9 @@ tokio::task_local! {
     static MARKS: Cell<Marks>;
 }
 
-/// Runs a request's handler, and returns the marks of its calls.
+/// Runs a request's handler, and returns the marks of its calls. An enclosing request also learns of provisional changes.
 pub fn collect<T>(handler: impl Future<Output = T>) -> impl Future<Output = (T, Marks)> {
-    MARKS.scope(Cell::default(), handler.map(|result| (result, current())))
+    MARKS.scope(Cell::default(), handler.map(|result| (result, current()))).inspect(|(_, marks)| add(*marks, false))
 }
 
 /// Returns the marks of the current request's calls so far.
