@@ -24,6 +24,9 @@ use crate::locations::ShardLocations;
 /// Shards pause for at most this long, so waiting longer for a node's response is pointless.
 const HOLD_TIMEOUT: Duration = Duration::from_secs(1);
 
+/// After a pause, a node refuses another for this many times its length.
+const COOLDOWN_FACTOR: u32 = 3;
+
 /// How long to wait for the connections to the nodes before a pause. It allows for a TLS handshake with a distant site.
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(2);
 
@@ -132,11 +135,14 @@ impl Record {
         let until = Instant::now() + self.shared.config.retry_timeout;
         loop {
             let locations = self.shared.refresh_locations().await?;
+            let started = Instant::now();
             let why = match self.try_consistent_point(&locations, skipped).await? {
                 Ok(consistent_point) => return Ok(consistent_point),
                 Err(why) => why,
             };
-            self.shared.pause(until, RETRY_DELAY, &why).await?;
+            // An earlier retry would pause only some nodes, and renew their cooldowns just as the others' end.
+            let cooldown = started.elapsed().min(HOLD_TIMEOUT) * COOLDOWN_FACTOR;
+            self.shared.pause(until, cooldown + RETRY_DELAY, &why).await?;
         }
     }
 
