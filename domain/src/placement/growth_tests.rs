@@ -129,3 +129,15 @@ fn shard_without_a_reachable_majority_does_not_block_the_others() {
     (view.shards[0].voters, view.shards[1].voters) = (vec![1], vec![2]);
     assert_eq!(next_step(&view, |id| id != 1), Some(Step::AddReplica { shard: view.shards[1].shard, to: 3 }));
 }
+
+#[test]
+fn last_off_site_node_says_why_it_cannot_leave() {
+    let mut view = view(&[(1, "a", Active), (2, "a", Active), (3, "b", Active)], 1);
+    view.shards[0].home = Some(Home { site: "a".into(), form: Form::Near });
+    view.nodes.get_mut(&3).expect("a known node").state = Decommissioning;
+    settle(&mut view);
+    assert!(decommission_wait(&view, 3).is_some_and(|why| why.contains("shards set 0 --spread")));
+    view.shards[0].home = None;
+    settle(&mut view);
+    assert_eq!(view.nodes[&3].state, Decommissioned);
+}

@@ -185,11 +185,12 @@ fn lacks_node_within_sites(view: &MetaView, place: &ShardPlace) -> bool {
     place.is_confined() && free().next().is_some() && !free().any(|id| view.allows_node(place, id))
 }
 
-/// Returns why a decommissioning node cannot be emptied until a node is added, if the reason is a confined shard.
+/// Returns why a decommissioning node cannot be emptied until a node is added, if the reason is a shard's confinement
+/// or home.
 pub fn decommission_wait(view: &MetaView, node: NodeId) -> Option<String> {
     view.nodes.get(&node).filter(|node| node.state == NodeState::Decommissioning)?;
     let waits = |place: &ShardPlace| match place.voters.contains(&node) {
-        true => lacks_node_within_sites(view, place),
+        true => place.is_confined() && lacks_node_within_sites(view, place),
         // The last off-site observer stays until another off-site node replaces it.
         false => {
             is_offsite(view, place, node)
@@ -197,7 +198,13 @@ pub fn decommission_wait(view: &MetaView, node: NodeId) -> Option<String> {
         }
     };
     let mut shards = view.shards.iter().enumerate();
-    let (ordinal, place) = shards.find(|(_, place)| place.is_confined() && place.has_replica(node) && waits(place))?;
+    let (ordinal, place) = shards.find(|(_, place)| place.has_replica(node) && waits(place))?;
+    if !place.is_confined() {
+        return Some(format!(
+            "it has the last off-site replica of shard {ordinal}: add a node outside that shard's home office, or run \
+             `hansard cluster shards set {ordinal} --spread`"
+        ));
+    }
     let sites = place.confined.join(", ");
     Some(format!(
         "shard {ordinal} is confined to {sites}, where no other node can take its replica: add a node there, or \
