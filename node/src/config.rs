@@ -128,7 +128,7 @@ impl Memory {
 
 impl Default for Memory {
     fn default() -> Self {
-        Self::from_budget(1 << 30)
+        Self::from_budget(768 << 20)
     }
 }
 

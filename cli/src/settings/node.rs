@@ -42,7 +42,7 @@ settings! {
         blob_files: bool, "BOOL", "false", "Store large values in blob files. This raises the maximum write rate, but one erasure can then rewrite all of those files";
         verify_bytes_per_second: u64, "BYTES", "4194304", "The read rate of the daily verification of all stored data. 0 disables it";
         auto_repair: bool, "BOOL", "true", "Restart the node when its data is damaged, and fetch the damaged shards from other nodes";
-        memory_bytes: Option<usize>, "BYTES", "", "The memory budget, from which the next four settings are derived. By default, the container's limit up to 4 GiB, or else 1 GiB";
+        memory_bytes: Option<usize>, "BYTES", "", "The memory budget, from which the next four settings are derived. By default, the container's limit up to 4 GiB, or else 768 MiB";
         block_cache_bytes: Option<usize>, "BYTES", "", "Memory for the state database's read cache";
         write_buffer_bytes: Option<usize>, "BYTES", "", "Memory for the state database's write buffers";
         log_cache_bytes: Option<usize>, "BYTES", "", "Memory for caching the latest Raft log entries";
@@ -169,7 +169,7 @@ mod tests {
     #[test]
     fn default_settings_match_default_node_config() {
         let mut settings =
-            NodeSettings { name: Some("node1".to_owned()), memory_bytes: Some(1 << 30), ..NodeSettings::default() };
+            NodeSettings { name: Some("node1".to_owned()), memory_bytes: Some(768 << 20), ..NodeSettings::default() };
         let expected = NodeConfig::new("node1".to_owned(), "default".to_owned(), PathBuf::from("data/node"));
         assert_eq!(format!("{:?}", config(&mut settings).unwrap()), format!("{expected:?}"));
     }

@@ -92,6 +92,7 @@ mod tests {
         assert!(text.contains("hansard_sent_total 1\n"), "{text}");
         assert!(text.contains("\nprocess_cpu_seconds_total "), "{text}");
         assert!(text.contains("\nprocess_resident_memory_bytes "), "{text}");
+        assert!(text.contains("\nprocess_resident_memory_file_bytes "), "{text}");
         assert!(text.ends_with("# EOF\n"), "{text}");
     }
 }

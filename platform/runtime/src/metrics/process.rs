@@ -35,9 +35,10 @@ impl Collector for Process {
             cpu.encode(encoder.encode_descriptor("process_cpu", help, Some(&Unit::Seconds), cpu.metric_type())?)?;
         }
         let (open, limit) = self.files(open_files(), max_open_files());
-        let memory = resident_bytes().map(|bytes| bytes as f64);
+        let (memory, mapped) = resident_bytes().unzip();
         let gauges = [
             ("process_resident_memory", "Resident memory size", Some(Unit::Bytes), memory),
+            ("process_resident_memory_file", "Resident memory in mapped files", Some(Unit::Bytes), mapped),
             ("process_open_fds", "Open file descriptors", None, Some(open)),
             ("process_max_fds", "Maximum number of open file descriptors", None, Some(limit)),
             ("process_start_time", "Process start time, Unix time", Some(Unit::Seconds), Some(self.started_s)),
@@ -71,10 +72,13 @@ fn cpu_seconds() -> Option<f64> {
     Some((user + system) / TICKS_PER_SECOND)
 }
 
-fn resident_bytes() -> Option<u64> {
+/// Returns all resident memory, and the part of it that is in mapped files.
+fn resident_bytes() -> Option<(f64, f64)> {
     let statm = fs::read_to_string("/proc/self/statm").ok()?;
-    let pages: u64 = statm.split_whitespace().nth(1)?.parse().ok()?;
-    Some(pages * hansard_os::memory::page_bytes())
+    let bytes = |field| {
+        Some(statm.split_whitespace().nth(field)?.parse::<f64>().ok()? * hansard_os::memory::page_bytes() as f64)
+    };
+    bytes(1).zip(bytes(2))
 }
 
 fn open_files() -> Option<usize> {
