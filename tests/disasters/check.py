@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
-"""Draws a layout from a seed, and puts real processes through three disasters in a random order: the loss of a site
-with all replicas of a shard, a restore from a backup, and a recovery from disks.
+"""Draws a layout from a seed, and puts real processes through four disasters in a random order: the loss of a site
+with all replicas of a shard, a restore from a backup, a recovery from disks, and a recovery from disks and a backup.
 
 After each, every final ack that the backup or a surviving disk covers must have its seq, no seq may be used again, and
 every shard must serve at its allowed sites. A failed run keeps its folder, with the logs.
@@ -22,6 +22,7 @@ from cluster import Cluster, NotYet, Server, retry
 VAULT = "paris"
 OPERATORS = ("--by", "Ann Smith", "--by", "Ben Jones")
 REFUSED = 3
+DISASTERS = ("restore_shards", "restore", "recover", "recover_without_the_vault")
 
 
 @dataclass
@@ -36,7 +37,7 @@ class Room:
 
 class Drill:
     def __init__(self, cluster: Cluster, seed: int) -> None:
-        self.cluster, self.random = cluster, random.Random(seed)
+        self.cluster, self.seed, self.random = cluster, seed, random.Random(seed)
         self.others = ["boston", "denver", "bangalore"][: self.random.randint(2, 3)]
         # Three nodes outside the vault keep the quorum of `meta`.
         self.sites = [VAULT] * 3 + self.others + self.random.sample(self.others, self.random.randint(1, 2))
@@ -139,6 +140,9 @@ class Drill:
             self.restore_on(inside, command)
             cluster.approve("cluster", "declare-lost", shard)
         cluster.start_router(VAULT)
+        self.rewind_vault()
+
+    def rewind_vault(self) -> None:
         for room in self.rooms:
             if room.confined == [VAULT]:
                 room.final = dict(room.backed_up)
@@ -176,22 +180,43 @@ class Drill:
         nodes = self.cluster.stop()
         lost = self.random.choice(nodes)
         disks = [node.name for node in nodes if node != lost and (node.site != lost.site or node.site == VAULT)]
-        command = ("recover", *disks, *self.new_cluster())
-        code = self.cluster.run(*command, status=REFUSED).split("--accept ")[1][:8]
-        self.cluster.run(*command, "--accept", code)
+        self.accept_recovery(*disks, *self.new_cluster())
         self.start()
 
-    def play(self) -> None:
+    def recover_without_the_vault(self) -> None:
+        """The vault's own shards come from the backup. With an odd seed, the first node is at another site."""
+        disks, store = [node.name for node in self.cluster.stop() if node.site != VAULT], ("--store", self.store)
+        inside = self.new_cluster()
+        vault, first = self.cluster.nodes[0], self.cluster.nodes[-1 if self.seed % 2 else 0]
+        if first == vault:
+            self.accept_recovery(*disks, *store, *inside)
+        else:
+            foreign = {name: sites for name, sites in self.confinement.items() if sites and first.site not in sites}
+            assign = [f"--assign={name}={vault.name},{VAULT},{vault.address}" for name in foreign]
+            outside = ("--config", f"{first.name}.toml", "--keep-tokens", *OPERATORS)
+            assert "is confined to" in self.cluster.run("recover", *disks, *store, *outside, status=REFUSED)
+            self.accept_recovery(*disks, *assign, "--plan=plan.json", *outside)
+            needs_disks = any(sites != [VAULT] for sites in foreign.values())
+            self.accept_recovery(*(disks if needs_disks else []), "--plan=plan.json", *store, *inside)
+        self.start()
+        self.rewind_vault()
+
+    def accept_recovery(self, *options: str) -> None:
+        report = self.cluster.run("recover", *options, status=REFUSED)
+        assert "--accept " in report, report
+        self.cluster.run("recover", *options, "--accept", report.split("--accept ")[1][:8])
+
+    def play(self, only: str | None) -> None:
         self.build()
-        for disaster in self.random.sample([self.restore_shards, self.restore, self.recover], 3):
+        for disaster in [only] if only else self.random.sample(DISASTERS, len(DISASTERS)):
             for _ in range(self.random.randint(1, 2)):
                 self.write()
                 self.back_up()
             self.write()
-            disaster()
+            getattr(self, disaster)()
             retry(self.check_layout)
             self.check_acks()
-            print(f"{disaster.__name__}: kept {sum(len(room.final) for room in self.rooms)} final acks", flush=True)
+            print(f"{disaster}: kept {sum(len(room.final) for room in self.rooms)} final acks", flush=True)
         self.write()
         self.back_up()
         self.cluster.run("backup", "verify", "--store", self.store, "--site", VAULT, "--scratch", ".")
@@ -202,6 +227,7 @@ def main() -> None:
     parser.add_argument("program", type=Path, help="the hansard binary")
     parser.add_argument("--seed", type=int, default=1, help="the first seed")
     parser.add_argument("--seeds", type=int, default=1, help="the number of seeds")
+    parser.add_argument("--only", choices=DISASTERS, help="play only this disaster")
     args = parser.parse_args()
     signal.signal(signal.SIGTERM, lambda *_: sys.exit("stopped by a signal"))
     for seed in range(args.seed, args.seed + args.seeds):
@@ -209,7 +235,7 @@ def main() -> None:
         print(f"seed {seed} in {folder}", flush=True)
         cluster = Cluster(args.program.resolve(), folder)
         try:
-            Drill(cluster, seed).play()
+            Drill(cluster, seed).play(args.only)
         finally:
             cluster.stop()
         shutil.rmtree(folder)

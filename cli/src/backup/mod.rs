@@ -23,6 +23,7 @@ mod plan;
 mod point;
 mod recover;
 mod recover_office;
+mod recovery_share;
 mod repository;
 mod restore;
 mod restore_shard;
@@ -249,6 +250,9 @@ async fn restore(args: RestoreArgs) -> Result<Exit> {
     let config = args.node.config()?;
     let files = args.files.create()?;
     let file = args.plan.as_deref().map(PlanFile::read).transpose()?;
+    if file.as_ref().is_some_and(|file| file.recovers.is_some()) {
+        return Err(crate::exit::Failure::usage("this is the plan of a recovery; use `hansard recover --plan`").into());
+    }
     let plan = file.as_ref().map(PlanFile::plan).transpose()?;
     let given_up = plan.as_ref().map_or_else(|| args.lost.given_up(), |plan| plan.given_up.clone());
     let catalog = Catalog::open(&args.point.places.store).await?;

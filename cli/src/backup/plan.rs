@@ -3,17 +3,17 @@
 //! The new cluster id and the node ids are hashes of the whole plan. Nodes that were restored from different plans thus
 //! belong to different clusters, and refuse each other.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 
 use anyhow::{Context, Result, bail};
 use aws_lc_rs::digest::{self, SHA256};
 use clap::Args;
 use data_encoding::HEXLOWER;
-use hansard_domain::ClusterId;
 use hansard_domain::limits::MAX_NODE_TEXT_BYTES;
-use hansard_domain::meta::NodeInfo;
+use hansard_domain::meta::{MetaView, NodeInfo};
 use hansard_domain::part::MAX_PARTS;
+use hansard_domain::{ClusterId, ShardId};
 use hansard_node::rebuild::{GivenUp, RebuildError, RestorePlan};
 use hansard_runtime::{Entropy, OsEntropy};
 use serde::{Deserialize, Serialize};
@@ -59,12 +59,18 @@ pub(super) struct PlanFile {
     given_up: BTreeSet<usize>,
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     unconfine: bool,
+    /// The id of the old cluster, if this is the plan of a recovery.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(super) recovers: Option<String>,
+    /// The shards that a recovery leaves to other nodes. For each ordinal, this has the shard's id and the node's name.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    assigned: BTreeMap<usize, (String, String)>,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
-struct PlannedNode {
-    name: String,
+pub(super) struct PlannedNode {
+    pub(super) name: String,
     site: String,
     address: String,
 }
@@ -77,6 +83,12 @@ fn planned_node(text: &str) -> Result<PlannedNode, String> {
         }
         _ => Err("expected NAME,SITE,HOST:PORT, such as node1,boston,node1.example.com:7400".to_owned()),
     }
+}
+
+pub(super) fn assignment(text: &str) -> Result<(usize, PlannedNode), String> {
+    let parts = text.split_once('=').and_then(|(shard, node)| Some((shard.trim().parse().ok()?, node)));
+    let (ordinal, node) = parts.ok_or("expected SHARD=NAME,SITE,HOST:PORT, such as 4=node2,denver,node2:7400")?;
+    Ok((ordinal, planned_node(node)?))
 }
 
 pub(super) async fn run(args: PlanArgs) -> Result<Exit> {
@@ -97,6 +109,7 @@ pub(super) async fn run(args: PlanArgs) -> Result<Exit> {
         allow_older_shards: args.point.allow_older_shards,
         given_up,
         unconfine,
+        ..PlanFile::default()
     };
     let plan = file.plan()?;
     warn_of_loss(&plan.given_up);
@@ -144,6 +157,37 @@ fn check_nodes(nodes: &[PlannedNode]) -> Result<(), Failure> {
 }
 
 impl PlanFile {
+    /// Plans a recovery in which `first` rebuilds all shards but the assigned ones.
+    pub(super) fn of_recovery(
+        view: &MetaView,
+        first: NodeInfo,
+        assignments: &[(usize, PlannedNode)],
+        given_up: GivenUp,
+    ) -> Result<Self, Failure> {
+        let NodeInfo { name, site, address, .. } = first;
+        let (mut nodes, mut assigned) = (vec![PlannedNode { name, site, address }], BTreeMap::new());
+        for (ordinal, node) in assignments {
+            let unknown = || Failure::usage(format!("the cluster has no shard {ordinal}: check the value of --assign"));
+            let shard = view.shards.get(*ordinal).ok_or_else(unknown)?.shard;
+            if assigned.insert(*ordinal, (shard.to_string(), node.name.clone())).is_some() {
+                return Err(Failure::usage(format!("shard {ordinal} is assigned twice; choose one node")));
+            }
+            if !nodes[1..].contains(node) {
+                nodes.push(node.clone());
+            }
+        }
+        check_nodes(&nodes)?;
+        let (nonce, recovers) = (HEXLOWER.encode(&OsEntropy.id()), view.cluster.map(|id| id.to_string()));
+        let GivenUp { ordinals: given_up, unconfine } = given_up;
+        Ok(Self { version: VERSION, nonce, nodes, given_up, unconfine, recovers, assigned, ..Self::default() })
+    }
+
+    /// Returns the shards that a recovery leaves to the node `name`, by ordinal.
+    pub(super) fn assigned_to(&self, name: &str) -> Result<BTreeMap<usize, ShardId>> {
+        let own = self.assigned.iter().filter(|(_, (_, node))| node == name);
+        own.map(|(ordinal, (shard, _))| Ok((*ordinal, shard.parse()?))).collect()
+    }
+
     pub(super) fn read(path: &Path) -> Result<Self> {
         let bytes = std::fs::read(path).with_context(|| format!("cannot read the plan {}", path.display()))?;
         let file: Self = serde_json::from_slice(&bytes)
@@ -158,13 +202,19 @@ impl PlanFile {
     pub(super) fn plan(&self) -> Result<RestorePlan> {
         let canonical = serde_json::to_vec(self)?;
         let hash = |label: &str| digest::digest(&SHA256, &[&canonical[..], label.as_bytes()].concat());
-        let mut nodes = Vec::new();
+        let (mut nodes, mut assigned) = (Vec::new(), BTreeMap::new());
         for PlannedNode { name, site, address } in self.nodes.iter().cloned() {
             let id = u64::from_be_bytes(hash(&format!("node {name}")).as_ref()[..8].try_into()?).max(1);
+            assigned.extend(self.assigned_to(&name)?.into_values().map(|shard| (shard, id)));
             nodes.push(NodeInfo { id, name, site, address });
         }
         let given_up = GivenUp { ordinals: self.given_up.clone(), unconfine: self.unconfine };
-        Ok(RestorePlan { cluster: ClusterId::from_bytes(hash("cluster").as_ref()[..16].try_into()?), nodes, given_up })
+        Ok(RestorePlan {
+            cluster: ClusterId::from_bytes(hash("cluster").as_ref()[..16].try_into()?),
+            nodes,
+            given_up,
+            assigned,
+        })
     }
 }
 

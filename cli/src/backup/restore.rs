@@ -184,7 +184,7 @@ async fn load(
 
 /// Finds the backups of `shards`, and checks that their keys are available. Also returns their total size, which is
 /// about the disk space that they need.
-async fn sources(
+pub(super) async fn sources(
     catalog: &Catalog,
     point: &RestorePoint,
     config: &NodeConfig,
@@ -236,7 +236,16 @@ async fn restore_shards(loader: &Arc<Loader>, shards: BTreeMap<ShardId, Source>,
 
 /// Restores one shard, and returns the size of its audit log.
 async fn restore_shard(loader: Arc<Loader>, shard: ShardId, source: Source) -> Result<u64> {
-    let Loader { rebuild, point, ring } = &*loader;
+    restore_into(&loader.rebuild, &loader.point, loader.ring.clone(), shard, &source).await
+}
+
+pub(super) async fn restore_into(
+    rebuild: &Rebuild,
+    point: &RestorePoint,
+    ring: Option<Arc<Keyring>>,
+    shard: ShardId,
+    source: &Source,
+) -> Result<u64> {
     let (backup, expected) = (&point.manifest.id, point.manifest.position(shard)?);
     let first = source.copies(shard).next().map(|first| (first.from_start, first.rows.clone()));
     let replay = match first {

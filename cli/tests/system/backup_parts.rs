@@ -318,6 +318,15 @@ async fn confined_shard_reaches_only_the_backups_and_workers_of_its_sites() {
     assert!(recover(&folders.path().join("without"), &[]).unwrap_err().1.contains("--accept"), "it is unconfined");
     assert!(recover(&first, &[]).unwrap_err().1.contains("--give-up-shard"));
     assert!(recover(&first, &["--give-up-shard=0"]).unwrap_err().1.contains("shard 0 survives"));
+    for (wrong, why) in [
+        (format!("--store={}", outside.display()), "must have the backups of cluster"),
+        ("--assign=9=node2,denver,node2:7400".to_owned(), "has no shard 9"),
+        ("--assign=4=node3,denver,node3:7400".to_owned(), "assigned twice"),
+    ] {
+        let (_, printed) =
+            recover(&first, &["--plan=unused", "--assign=4=node2,denver,node2:7400", &wrong]).unwrap_err();
+        assert!(printed.contains(why), "{printed}");
+    }
     let mut lost = vec!["--give-up-shard=1", "--give-up-shard=3", "--give-up-shard=4", "--unconfine"];
     let (_, report) = recover(&first, &lost).unwrap_err();
     lost.extend(["--accept", &report.split_once("--accept ").expect(&report).1[..8]]);

@@ -226,6 +226,10 @@ impl Rebuild {
     /// Fails if no node of the plan may hold one of the shards.
     pub fn own_shards(&self, view: &MetaView) -> Result<Vec<ShardId>, RebuildError> {
         let is_own = |(shard, node): (ShardId, NodeId)| (node == self.node.id).then_some(shard);
+        if self.plan.assigned.values().any(|node| *node == self.node.id) {
+            // The first node has checked the confinement, and its copy of `meta` may be newer.
+            return Ok(self.plan.assigned.clone().into_iter().filter_map(is_own).collect());
+        }
         Ok(self.plan.placement(view)?.into_iter().filter_map(is_own).collect())
     }
 

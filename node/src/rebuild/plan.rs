@@ -1,6 +1,6 @@
 //! Divides the shards of a rebuild among the first nodes of the new cluster.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use hansard_domain::meta::{MetaAction, MetaView, NodeInfo, ShardAction};
 use hansard_domain::{ClusterId, NodeId, ShardId};
@@ -16,6 +16,8 @@ pub struct RestorePlan {
     /// The nodes, of which the first keeps `meta`. Never empty.
     pub nodes: Vec<NodeInfo>,
     pub given_up: GivenUp,
+    /// The shards that a recovery leaves to other nodes. If there are any, the first node takes all the rest.
+    pub assigned: BTreeMap<ShardId, NodeId>,
 }
 
 /// The shards that a rebuild replaces with empty ones.
@@ -27,6 +29,10 @@ pub struct GivenUp {
 }
 
 impl GivenUp {
+    fn unconfines(&self, ordinal: usize) -> bool {
+        self.unconfine && self.ordinals.contains(&ordinal)
+    }
+
     /// Returns the ids of the shards.
     ///
     /// # Errors
@@ -42,7 +48,7 @@ impl GivenUp {
 impl RestorePlan {
     /// Returns the plan in which the configured node rebuilds all shards.
     pub fn single(config: &NodeConfig, cluster: ClusterId, id: NodeId) -> Self {
-        Self { cluster, nodes: vec![node_info(config, id)], given_up: GivenUp::default() }
+        Self { cluster, nodes: vec![node_info(config, id)], given_up: GivenUp::default(), assigned: BTreeMap::new() }
     }
 
     /// Returns the id of the configured node.
@@ -65,7 +71,7 @@ impl RestorePlan {
     /// Chooses the node for a room shard, among those whose site is allowed. Changing this rule requires a new version
     /// of the plan file.
     pub fn node_for(&self, ordinal: usize, allows_site: impl Fn(&str) -> bool) -> Option<&NodeInfo> {
-        let is_unconfined = self.given_up.unconfine && self.given_up.ordinals.contains(&ordinal);
+        let is_unconfined = self.given_up.unconfines(ordinal);
         let allowed: Vec<&NodeInfo> =
             self.nodes.iter().filter(|node| is_unconfined || allows_site(&node.site)).collect();
         allowed.get(ordinal % allowed.len().max(1)).copied()
@@ -77,7 +83,13 @@ impl RestorePlan {
     /// Fails if a shard is confined to sites that have none of the nodes.
     pub fn placement(&self, view: &MetaView) -> Result<Vec<(ShardId, NodeId)>, RebuildError> {
         let placed = view.shards.iter().enumerate().map(|(ordinal, place)| {
-            let node = self.node_for(ordinal, |site| place.allows_site(site));
+            let node = if self.assigned.is_empty() {
+                self.node_for(ordinal, |site| place.allows_site(site))
+            } else {
+                let node =
+                    self.nodes.iter().find(|node| self.assigned.get(&place.shard).is_none_or(|id| *id == node.id));
+                node.filter(|node| self.given_up.unconfines(ordinal) || place.allows_site(&node.site))
+            };
             let node = node.ok_or_else(|| RebuildError::Confined { ordinal, sites: place.confined.clone() })?;
             Ok((place.shard, node.id))
         });
@@ -125,6 +137,7 @@ mod tests {
             address: format!("n{id}:1"),
         };
         RestorePlan {
+            assigned: BTreeMap::new(),
             cluster: ClusterId::from_bytes([1; 16]),
             nodes: (1..).zip(sites).map(node).collect(),
             given_up: GivenUp::default(),
