@@ -5,7 +5,7 @@ use aws_lc_rs::digest;
 use data_encoding::HEXLOWER;
 use futures_util::TryStreamExt;
 use hansard_domain::limits::{MAX_PAGE, MAX_PAGE_BYTES};
-use hansard_domain::{Content, File, FileId, RoomId, ShardId, read};
+use hansard_domain::{Content, File, FileId, RoomId, Selector, ShardId, read};
 use hansard_files::{Files, FilesError, ObjectsError, Stores, Ticket};
 use hansard_node::rebuild::Rebuild;
 use hansard_storage::ShardRows;
@@ -63,13 +63,12 @@ struct ShardFiles<'a> {
 
 impl ShardFiles<'_> {
     async fn posted(&mut self, rows: &ShardRows, shard: ShardId) -> Result<()> {
-        let mut next = 0;
+        // A restore must be quick. A drill reads every entry, so that it does not depend on the same index as the backup.
+        let (mut next, selectors) = (0, self.target.map(|_| Selector::Attachments));
         loop {
-            let page = block_in_place(|| read::record(rows, shard, next, MAX_PAGE, MAX_PAGE_BYTES))?;
-            if page.is_empty() {
-                return Ok(());
-            }
-            next += page.len() as u64;
+            let page = block_in_place(|| read::selected(rows, shard, selectors.as_slice(), next, MAX_PAGE_BYTES))?;
+            let Some(last) = page.last() else { return Ok(()) };
+            next = last.header.index + 1;
             for entry in page.iter().filter(|entry| entry.header.kind.is_message()) {
                 let files = attached(&entry.content().unwrap_or_default());
                 if let (Some(room), Some(seq)) = (entry.header.room, entry.header.seq)
