@@ -7,9 +7,9 @@ use std::time::Instant;
 
 use bytes::Bytes;
 use futures_util::{Stream, StreamExt};
-use hansard_domain::ShardId;
 use hansard_domain::meta::MetaView;
 use hansard_domain::read::room_list::ListChange;
+use hansard_domain::{Action, Command, ShardId};
 use hansard_failpoint::{self as failpoint, Point};
 use hansard_storage::{AppliedMark, ShardRows, ShardStore};
 use openraft::storage::{ApplyResponder, EntryResponder, RaftStateMachine};
@@ -62,6 +62,12 @@ struct CommitGroup {
 }
 
 impl CommitGroup {
+    /// Whether apply reads many old rows from the disk, which must not hold up the other shards.
+    fn erases(&self) -> bool {
+        let erases = |command: &Command| matches!(command.action, Action::Expire { .. } | Action::Erase { .. });
+        self.batches.iter().any(|batch| matches!(batch, Decoded::Room(batch) if batch.commands.iter().any(erases)))
+    }
+
     fn is_full(&self) -> bool {
         self.entries.len() >= MAX_ENTRIES_PER_COMMIT || self.bytes >= MAX_BYTES_PER_COMMIT
     }
@@ -149,7 +155,9 @@ impl StateMachine {
         let _applies: Vec<tracing::Span> = group.spans.iter().map(apply).collect();
         let started = Instant::now();
         let had_batches = !group.batches.is_empty();
-        let effects = self.machine.apply(&self.rows, group.batches).map_err(invalid)?;
+        let erases = group.erases();
+        let run = || self.machine.apply(&self.rows, group.batches);
+        let effects = if erases { blocking(run) } else { run() }.map_err(invalid)?;
         if let Some(stored) = group.membership {
             self.membership_bytes = membership::encode_stored(&stored).into();
             self.membership = stored;
