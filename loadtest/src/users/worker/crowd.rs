@@ -203,13 +203,16 @@ impl Crowd {
     }
 
     fn can_give_turn(&self) -> bool {
+        let Some(next) = self.queue.front() else { return false };
         let pace = &self.plan.scenario.pace;
         let all = match self.step {
             Step::Run(_) | Step::CatchUp => pace.sign_ins,
             Step::Follow if self.is_web() => pace.setup.div_ceil(CALLS_PER_SIGN_IN),
-            Step::Join | Step::Follow | Step::Check => pace.setup,
+            // A user joins all rooms at once. Too many joins in flight time out, and their retries overload the cluster.
+            Step::Join => pace.setup.div_ceil((self.follows.of(*next).len() as u32 / 2).max(1)),
+            Step::Follow | Step::Check => pace.setup,
         };
-        !self.queue.is_empty() && self.turns < all.div_ceil(self.job.workers)
+        self.turns < all.div_ceil(self.job.workers)
     }
 
     fn fire(&mut self, timer: Timer, due: u64) {
