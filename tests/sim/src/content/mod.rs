@@ -32,7 +32,7 @@ const ROOMS: usize = 2;
 const PAUSE: Duration = Duration::from_millis(500);
 
 pub(crate) fn is_enabled(seed: u64) -> bool {
-    (FIRST_SEED..crate::world::FIRST_SEED).contains(&seed)
+    (FIRST_SEED..crate::world::FIRST_SEED).contains(&seed) || crate::world::has_features(seed)
 }
 
 /// A room and its users' clients.

@@ -31,7 +31,7 @@ const HOST: &str = "hooks";
 pub(crate) const DELIVERY: Duration = Duration::from_secs((HOOK_LEASE_S + MAX_HOOK_BACKOFF_S) as u64 + 30);
 
 pub(crate) fn is_enabled(seed: u64) -> bool {
-    (FIRST_SEED..crate::world::FIRST_SEED).contains(&seed)
+    (FIRST_SEED..crate::world::FIRST_SEED).contains(&seed) || crate::world::has_features(seed)
 }
 
 /// Returns the seed whose simulation and scenario a seed runs. For a seed without webhooks, that is the seed itself.

@@ -93,7 +93,7 @@ impl Play<'_> {
     fn record(&mut self, fault: &'static str, node: usize) -> Result<()> {
         note(&format!("FAULT {fault}: node{node} in {}", site(node)));
         *self.faults.entry(fault).or_default() += 1;
-        let features = coverage::features(&self.view()?);
+        let features = coverage::features(&self.view()?).chain(self.has_features.then_some("webhooks and content"));
         self.pairs.extend(features.map(|feature| format!("{feature} + {fault}")));
         Ok(())
     }

@@ -28,6 +28,16 @@ const SITES: [&str; 4] = ["boston", "denver", "bangalore", "paris"];
 /// The time step. It is coarse, because a run lasts for minutes.
 const TICK: Duration = Duration::from_millis(10);
 
+/// Whether the seed is a world with webhooks, drafts, link previews, statuses, imports and offboarding.
+pub(crate) fn has_features(seed: u64) -> bool {
+    seed >= FIRST_SEED && seed % 4 == 3
+}
+
+/// Whether the world's losses happen while the layout is changing.
+fn loses_during_changes(seed: u64) -> bool {
+    seed % 4 == 1
+}
+
 /// Runs a seed on the current thread, which must be new.
 pub(crate) fn run(seed: u64) -> Result<Report> {
     let (plan, shared) = (draw(seed), Shared::default());

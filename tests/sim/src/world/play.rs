@@ -23,6 +23,7 @@ use super::{
     invariants, repairs,
 };
 use crate::{
+    content, hooks,
     layout::{Size, site},
     run::{LIVENESS, Run, START},
     seed::Plan,
@@ -37,6 +38,8 @@ const QUIET: Duration = Duration::from_secs(10);
 const RESUME: Duration = Duration::from_secs(30);
 /// How often to create a room, in the hope that it lands in a shard that has none.
 const ROOM_ATTEMPTS: usize = 4;
+/// How many commands to draw, in the hope that one moves replicas.
+const CHANGE_ATTEMPTS: usize = 12;
 
 pub(super) struct Play<'a> {
     pub(super) run: Run<'a>,
@@ -51,6 +54,9 @@ pub(super) struct Play<'a> {
     pub(super) rooms: BTreeMap<ShardId, String>,
     /// Whether `meta` has lost its quorum, which only `hansard recover` or a restore can repair.
     pub(super) needs_rebuild: bool,
+    /// Whether the users of webhooks and of the other features are active.
+    pub(super) has_features: bool,
+    loses_during_changes: bool,
     pub(super) broken_links: Vec<(String, String)>,
     pub(super) faults: BTreeMap<&'static str, usize>,
     pub(super) pairs: BTreeSet<String>,
@@ -62,19 +68,39 @@ impl<'a> Play<'a> {
         run.supervisor.reuses_retired = false;
         let (dead, rooms, needs_rebuild, broken_links, faults, pairs) = Default::default();
         let routers = (0..size.routers).collect();
-        Self { run, shared, size, rng, routers, dead, rooms, needs_rebuild, broken_links, faults, pairs }
+        let (has_features, loses_during_changes) =
+            (super::has_features(plan.seed), super::loses_during_changes(plan.seed));
+        Self {
+            run,
+            shared,
+            size,
+            has_features,
+            loses_during_changes,
+            rng,
+            routers,
+            dead,
+            rooms,
+            needs_rebuild,
+            broken_links,
+            faults,
+            pairs,
+        }
     }
 
     pub(super) fn play(&mut self) -> Result<()> {
         self.run.until("the cluster exists", START, |run| Ok(run.supervisor.view().is_some()))?;
         (self.size.initial_nodes..self.size.nodes).for_each(|node| self.run.supervisor.start_at(node, Duration::ZERO));
         self.wait(2_000..4_000)?;
+        self.run.start_hooks()?;
         for _ in 0..self.rng.random_range(1..=ROUNDS) {
             self.create_rooms()?;
             for _ in 0..self.rng.random_range(2..=5) {
                 self.operate()?;
             }
+            // The features revoke tokens, so `meta` would never be quiet.
+            self.run.history.with(|inner| inner.features.must_stop = true);
             self.settle()?;
+            self.check_features()?;
             self.create_rooms()?;
             self.wait(1_000..3_000)?;
             self.lose()?;
@@ -110,6 +136,37 @@ impl<'a> Play<'a> {
         })
     }
 
+    /// Checks the features before any loss. Their invariants do not allow for the loss of provisional changes.
+    fn check_features(&mut self) -> Result<()> {
+        if !std::mem::take(&mut self.has_features) {
+            return Ok(());
+        }
+        self.run.until("all webhooks are delivered", hooks::DELIVERY, |run| {
+            Ok(run.history.with(|inner| inner.hooks.has_stopped))
+        })?;
+        self.wait(2_000..3_000)?;
+        let (stores, mut evidence) = (self.run.supervisor.stores(), self.run.evidence()?);
+        let of_hooks = self.run.history.with(|inner| hooks::check(&inner.hooks, &stores, &mut evidence))?;
+        let of_content = self.run.history.with(|inner| content::check(&inner.content, &mut evidence))?;
+        of_hooks.iter().chain(&of_content).for_each(|what| self.run.findings.add("features", what));
+        Ok(())
+    }
+
+    /// Runs commands until the replicas have begun to move.
+    fn start_change(&mut self) -> Result<()> {
+        let before = self.view()?;
+        for _ in 0..CHANGE_ATTEMPTS {
+            let view = self.view()?;
+            if view.places().zip(before.places()).any(|(now, was)| now.voters != was.voters)
+                || next_step(&view, |_| true).is_some()
+            {
+                break;
+            }
+            Command::draw(&view, &mut self.rng).map(|command| self.command(command, "loss")).transpose()?;
+        }
+        self.wait(0..1_500)
+    }
+
     /// Tries to give each shard a room. A shard gets none if its weight is 0, or if no site's new rooms go to it.
     fn create_rooms(&mut self) -> Result<()> {
         let view = self.view()?;
@@ -135,39 +192,57 @@ impl<'a> Play<'a> {
         note(&format!("CLAIM {}", survival::summary(&claims)));
         invariants::kept_at_two_sites(&view, &claims).for_each(|what| self.run.findings.add("two_sites", &what));
         let machine = self.run.supervisor.up().into_iter().choose(&mut self.rng).context("no node runs")?;
+        if self.loses_during_changes {
+            self.start_change()?;
+        }
         self.destroy(machine, whole_site)?;
-        let has_meta = view.meta.iter().all(|meta| repairs::has_quorum(meta, &self.dead));
-        self.needs_rebuild = !has_meta;
-        let mut surviving = Vec::new();
-        for (place, claim) in view.places().zip(&claims) {
-            let room = self.rooms.get(&place.shard).cloned();
-            match if whole_site { claim.sites.get(site(machine)).copied().unwrap_or_default() } else { claim.node } {
-                Cost::Nothing if place.shard == ShardId::META => ensure!(has_meta, "meta was said to survive"),
-                Cost::Nothing => surviving.extend(room.filter(|_| has_meta)),
-                Cost::Data if place.voters.iter().all(|id| self.dead.contains(id)) => {
+        // During a change, the worse of the claims for the old and the new placement applies.
+        let views = [Some(view), self.loses_during_changes.then(|| self.view()).transpose()?];
+        let has_meta = |view: &MetaView| view.meta.iter().all(|meta| repairs::has_quorum(meta, &self.dead));
+        self.needs_rebuild = !views.iter().flatten().all(has_meta);
+        let mut surviving = if self.needs_rebuild { BTreeMap::new() } else { self.rooms.clone() };
+        for view in views.iter().flatten() {
+            for (place, claim) in view.places().zip(survival::assess(view, |_| true)) {
+                let cost =
+                    if whole_site { claim.sites.get(site(machine)).copied().unwrap_or_default() } else { claim.node };
+                if cost == Cost::Nothing {
+                    ensure!(place.shard != ShardId::META || has_meta(view), "meta was said to survive");
+                    continue;
+                }
+                surviving.remove(&place.shard);
+                if cost == Cost::Data && place.voters.iter().all(|id| self.dead.contains(id)) {
                     let room = self.rooms.remove(&place.shard).unwrap_or_default();
                     self.shared.borrow_mut().rooms.remove(&room);
                 }
-                Cost::Outage | Cost::Data => {}
             }
         }
-        self.expect_acks("survives_as_claimed", &surviving)
+        self.expect_acks("survives_as_claimed", &Vec::from_iter(surviving.into_values()))
     }
 
     /// Follows the manual until the destroyed nodes have left the cluster, and checks that every room acks again.
     fn repair(&mut self) -> Result<()> {
-        let until = self.run.sim.elapsed() + LIVENESS;
+        let since = self.run.sim.elapsed();
         loop {
             let view = self.view()?;
             let next = repairs::next(&view, &self.dead);
-            if next.is_none() && view.live_nodes().all(|node| !self.dead.contains(&node.info.id)) {
+            let has_acked =
+                |shard: &ShardId| self.rooms.get(shard).map(|room| self.shared.borrow().rooms[room] > since);
+            let may_be_stuck =
+                self.loses_during_changes && self.rooms.keys().any(|shard| has_acked(shard) == Some(false));
+            if next.is_none() && !may_be_stuck && view.live_nodes().all(|node| !self.dead.contains(&node.info.id)) {
                 self.create_rooms()?;
                 return self.expect_acks("no_dead_end", &Vec::from_iter(self.rooms.values().cloned()));
             }
-            if self.run.sim.elapsed() > until {
+            if self.run.sim.elapsed() > since + LIVENESS {
                 self.run.findings.add("no_dead_end", &format!("the repair does not get past {next:?}"));
                 anyhow::bail!("the cluster stays at {:?}", Vec::from_iter(view.places()));
             }
+            // An interrupted move can cost a shard its quorum without `meta` knowing. Operators then see no leader.
+            let is_overdue = self.loses_during_changes && self.run.sim.elapsed() > since + RESUME;
+            let silent = Vec::from_iter(
+                (0..view.shards.len()).filter(|at| is_overdue && has_acked(&view.shards[*at].shard) != Some(true)),
+            );
+            let next = next.or_else(|| silent.into_iter().choose(&mut self.rng).map(Command::DeclareShardLost));
             next.map(|command| self.command(command, "repair")).transpose()?;
             self.wait(1_000..2_000)?;
         }
