@@ -21,17 +21,34 @@ use crate::{
     shard::{MembershipError, MetaShard},
 };
 
+/// More than enough additions and removals to replace every voter.
+const MAX_STEPS: usize = 4 * MAX_VOTERS + 1;
+
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct Candidate {
     pub(super) id: u64,
     pub(super) site: String,
 }
 
+/// Returns the voters that `meta` should have now, or `None` if it has them. They replace the present voters in one
+/// joint change. Adding and removing them in turn would pass through even numbers, of which one site can hold half.
+fn target_voters(
+    active: &[Candidate],
+    voters: &BTreeSet<u64>,
+    leader: u64,
+    is_ready: impl Fn(u64) -> bool,
+) -> Option<BTreeSet<u64>> {
+    let steps = std::iter::successors(Some(voters.clone()), |voters| next_voters(active, voters, leader, &is_ready));
+    let target = steps.take(MAX_STEPS).last()?;
+    let lacks_fifth = (voters.len(), target.len()) == (3, 4) && voters.is_subset(&target);
+    (target != *voters && !lacks_fifth).then_some(target)
+}
+
 /// Returns the next voters of `meta`, with at most one voter added or removed, or `None` if nothing should change now.
 /// `active` are the eligible nodes, and `leader` stays a voter. `is_ready` returns whether a node is reachable and, if
 /// it does not vote yet, caught up. A removal must leave a responsive majority. Otherwise the change could neither
 /// complete nor be undone, and `meta` would stay leaderless.
-pub(super) fn next_voters(
+fn next_voters(
     active: &[Candidate],
     voters: &BTreeSet<u64>,
     leader: u64,
@@ -114,7 +131,7 @@ pub(super) async fn step(node: &ClusterMember, meta: &MetaShard, view: &MetaView
         meta.transfer_leader(successor.id).await.map_err(|error| error.to_string())?;
         return Ok(true);
     }
-    let Some(next) = next_voters(&active, &voters, node.local.id, is_ready) else {
+    let Some(next) = target_voters(&active, &voters, node.local.id, is_ready) else {
         return record_voters(node, view, &voters).await;
     };
     tracing::info!(from = ?voters, to = ?next, "changing the voters of meta");
@@ -201,6 +218,17 @@ mod tests {
         assert_eq!(settle(&nodes(&["a", "b", "c", "a"]), &[1, 2, 3], 1), [1, 2, 3]);
         assert_eq!(settle(&nodes(&["a", "b", "c", "a", "b", "c"]), &[1, 2, 3], 1), [1, 2, 3, 4, 5]);
         assert_eq!(settle(&nodes(&["a", "b", "c"]), &[1], 1), [1, 2, 3]);
+    }
+
+    #[test]
+    fn no_site_holds_half_of_the_votes_while_voters_are_added_or_replaced() {
+        let mut active = nodes(&["a", "b", "c", "a", "b", "b"]);
+        let target = |active: &[Candidate], voters| target_voters(active, &BTreeSet::from_iter(voters), 1, |_| true);
+        assert_eq!(target(&active, 1..=3), Some([1, 2, 3, 4, 5].into()));
+        assert_eq!(target(&active, 1..=5), None);
+        assert_eq!(target_voters(&active, &[1, 2, 3].into(), 1, |id| id < 5), None, "a fourth voter waits for a fifth");
+        active.remove(1);
+        assert_eq!(target(&active, 1..=5), Some([1, 3, 4, 5, 6].into()));
     }
 
     #[test]
