@@ -3,7 +3,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use super::durability::{is_strict, main_site, needs_two_sites};
+use super::durability::{is_strict, main_site, majority_site, needs_two_sites};
 use super::{REPLICAS, Up, active};
 use crate::base::ids::NodeId;
 use crate::meta::{MetaView, ShardPlace};
@@ -34,6 +34,8 @@ pub struct ShardSurvival {
     pub sites: BTreeMap<String, Cost>,
     /// Whether a loss costs more than the operators' choice of sites, home and confinement implies.
     pub is_degraded: bool,
+    /// Whether the reachable replicas are too few for a quorum or, in a strict office, for an off-site copy.
+    pub is_unavailable: bool,
 }
 
 impl ShardSurvival {
@@ -54,7 +56,8 @@ pub fn assess(view: &MetaView, reachable: impl Fn(NodeId) -> bool) -> Vec<ShardS
         let sites = replicas().filter_map(|id| view.site_of(id));
         let sites = sites.map(|site| (site, cost(view, place, &reachable, &|id| view.site_of(id) == Some(site))));
         let sites = sites.filter(|(_, cost)| *cost > Cost::Nothing).map(|(site, cost)| (site.to_owned(), cost));
-        let found = ShardSurvival { name, node, sites: sites.collect(), is_degraded: false };
+        let is_unavailable = cost(view, place, &reachable, &|_| false) > Cost::Nothing;
+        let found = ShardSurvival { name, node, sites: sites.collect(), is_degraded: false, is_unavailable };
         let allowed = active_sites.iter().filter(|site| place.allows_site(site)).count();
         let intended = match needs_two_sites(view, place) {
             false => Cost::Data,
@@ -77,7 +80,9 @@ fn cost(view: &MetaView, place: &ShardPlace, up: Up, is_lost: Up) -> Cost {
     if (lost_voters >= majority || voters().count() == 0) && outside(lost_site).count() == 0 {
         return Cost::Data;
     }
-    let strict_site = main_site(view, place).filter(|site| is_strict(view, place, site));
+    // A home office with too few nodes leaves the majority to another site.
+    let committing_site = majority_site(place.voters.iter().filter_map(|id| view.site_of(*id)));
+    let strict_site = committing_site.or_else(|| main_site(view, place)).filter(|site| is_strict(view, place, site));
     let lacks_second_site = strict_site.is_some() && !outside(strict_site).any(up);
     if voters().filter(|id| up(*id)).count() < majority || lacks_second_site { Cost::Outage } else { Cost::Nothing }
 }
@@ -87,7 +92,11 @@ pub fn summary(shards: &[ShardSurvival]) -> String {
     let worst = |cost: fn(&ShardSurvival) -> Cost| shards.iter().map(cost).max().unwrap_or_default();
     let (node, site, risks) = (worst(|shard| shard.node), worst(ShardSurvival::site), risks(shards).join("; "));
     let data = if node.max(site) == Cost::Data { "" } else { "; no such loss costs a final ack" };
+    let unavailable = Vec::from_iter(shards.iter().filter(|shard| shard.is_unavailable).map(|shard| &*shard.name));
     match (node, site) {
+        _ if !unavailable.is_empty() => {
+            format!("too few replicas of {} are reachable to accept changes; {risks}{data}", shard_list(&unavailable))
+        }
         (Cost::Nothing, Cost::Nothing) => "the cluster survives the loss of any one node or site".to_owned(),
         (Cost::Nothing, _) => format!("the cluster survives the loss of any one node, but {risks}{data}"),
         _ => format!("{risks}{data}"),

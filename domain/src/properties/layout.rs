@@ -82,7 +82,21 @@ fn strict_confined_shard_survives_the_loss_of_its_offsite_voter() {
     let mut view = company.view().clone();
     view.offices.insert("bonn".into(), Office { strict: true, ..Office::new(8) });
     assert_eq!(assess(&view, |_| true)[3].node, Cost::Outage);
+    let is_stopped = |down| summary(&assess(&view, |id| id != down)).starts_with("too few replicas of shard 2 are");
+    assert!(is_stopped(4) && !is_stopped(1));
     assert_eq!(assess(&settled(view), |_| true)[3].node, Cost::Nothing);
+}
+
+#[test]
+fn strict_mode_of_the_site_with_the_majority_applies_to_a_shard_of_another_home() {
+    let mut company = at_level_5();
+    assert_eq!(company.set_office("bonn", 0), Ok(()));
+    company.grow("bonn", &["bonn", "boston"], &[1, 2, 4]);
+    let mut view = company.view().clone();
+    view.shards[2].voters = vec![1, 4, 5];
+    assert_eq!(assess(&view, |_| true)[3].sites.get("bonn"), None);
+    view.offices.insert("boston".into(), Office { strict: true, ..Office::new(8) });
+    assert_eq!(assess(&view, |_| true)[3].sites.get("bonn"), Some(&Cost::Outage));
 }
 
 #[test]

@@ -163,7 +163,7 @@ impl ShardHandle {
         tracker.update(offsite, applied, now);
         let is_stuck = tracker.last_progress.1.uptime_elapsed(lease.clock()) >= silence(terms.lease_s);
         self.guard.offsite_is_stuck.store(is_stuck, Ordering::Relaxed);
-        self.guard.is_blocked.store(terms.strict && self.guard.is_isolated(terms, offsite), Ordering::Relaxed);
+        self.guard.is_blocked.store(self.guard.must_refuse(terms, offsite), Ordering::Relaxed);
         Observations {
             // Read the time before the age, so that a pause between the two makes the last contact seem older, never
             // newer.

@@ -219,6 +219,15 @@ impl HomeGuard {
             .is_some_and(|site| self.offsite(&site).is_some_and(|offsite| !offsite.is_reachable))
     }
 
+    /// Whether strict mode stops a shard with a home office. If that office has too few nodes, another site may hold the
+    /// majority, and then that site's mode applies.
+    pub(in crate::shard) fn must_refuse(&self, terms: &OfficeTerms, offsite: OffsiteStatus) -> bool {
+        match replica_sites::committing_site(&self.replica) {
+            Some(site) if site != terms.site => self.lacks_required_site(),
+            _ => terms.strict && self.is_isolated(terms, offsite),
+        }
+    }
+
     /// Whether off-site replication is currently impossible. The audit log must first have recorded the isolation. The
     /// end of an isolation is recorded at most once a minute, so the state of the link decides when acks wait again.
     pub(in crate::shard) fn is_isolated(&self, terms: &OfficeTerms, offsite: OffsiteStatus) -> bool {
