@@ -13,6 +13,7 @@ use hansard_runtime::net::{Role, TcpTransport, TlsPaths};
 use rcgen::{CertificateParams, DnType, Issuer, KeyPair};
 use serde_json::Value;
 
+use crate::failover::{approve_open_request, json, run};
 use crate::harness::{BANGALORE, BOSTON, Cluster, DENVER, TEST_TIMEOUT, eventually, files_with};
 use crate::traffic::client;
 
@@ -48,6 +49,43 @@ async fn confined_room_reaches_no_disk_at_another_site() {
     assert_eq!(files_with(&cluster.data().join("logs"), MARKER), Vec::<PathBuf>::new());
     for text in ["name", "topic", "text", "file.txt", "later"].map(|part| format!("{MARKER}-{part}")) {
         assert!(!found_at(&cluster, "boston", &text).is_empty(), "the search finds {text} inside");
+    }
+}
+
+// Promise confined-stays-inside.
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn open_feeds_get_no_content_after_their_site_is_removed() {
+    let cluster = &Cluster::start(&["--offices", "--no-search", "--no-files", "--no-push"]);
+    let name = &cluster.add_shards(OPERATOR, 1, &["--confined", "boston,denver,bangalore", "--office", "boston"])[0];
+    let shard = shard_status(cluster, name)["id"].as_str().unwrap().parse().unwrap();
+    let room = json(cluster, "alice", BOSTON, "room create inside")["id"].as_str().unwrap().to_owned();
+    let voters = voters(cluster, name);
+    let has_voter = |site| cluster.ready.nodes.iter().any(|node| node.site == site && voters.contains(&node.id));
+    let site = if has_voter("denver") { "bangalore" } else { "denver" };
+    let record = worker(cluster, &format!("worker-{site}"), site);
+    let (mut full, mut headers) = (record.follow(shard, 0), record.clone().without_content().follow(shard, 0));
+    for feed in [&mut full, &mut headers] {
+        feed.next().await.expect("the site is allowed");
+    }
+
+    run(cluster, OPERATOR, BOSTON, &format!("cluster shards set {name} --remove-site {site}"));
+    approve_open_request(cluster);
+    let refused = async {
+        loop {
+            if let Err(error) = full.next().await {
+                return error.to_string();
+            }
+        }
+    };
+    let refusal = tokio::time::timeout(TEST_TIMEOUT, refused).await.expect("the feed ends");
+    assert!(refusal.contains("is confined to"), "{refusal}");
+    cluster.run("alice", BOSTON, &["send", &room, MARKER]);
+    let (size, mut next) = (record.size(shard).await.unwrap(), 0);
+    while next < size {
+        for entry in headers.next().await.expect("headers are not confined") {
+            assert!(!contains(&entry.encode(), MARKER));
+            next = entry.header.index + 1;
+        }
     }
 }
 

@@ -19,7 +19,7 @@ use hansard_domain::{Body, ShardId, limits::MAX_PAGE_BYTES, read};
 use hansard_proto::cluster::v1::{self as wire, record_service_server::RecordService};
 use tokio::time::Instant;
 use tokio_stream::wrappers::ReceiverStream;
-use tonic::{Code, Request, Response, Status, Streaming};
+use tonic::{Code, Extensions, Request, Response, Status, Streaming};
 
 use super::{
     caller_levels::{self, WorkerLevel},
@@ -87,13 +87,15 @@ impl RecordService for Record {
         // A selector of a later release selects everything.
         let selectors: Option<_> = params.selectors.iter().map(|bytes| Selector::decode(bytes).ok()).collect();
         let (selectors, select_from_size) = (selectors.unwrap_or_default(), params.select_from_size);
+        let (caller, next) = (request.extensions().clone(), params.from);
         let follower =
-            Follower { node, shard, selectors, select_from_size, next: params.from, has_content, paused_until: None };
+            Follower { node, caller, shard, selectors, select_from_size, next, has_content, paused_until: None };
         live_replica(&self.0, follower.shard)?;
         Ok(Response::new(Box::pin(stream::try_unfold(follower, move |mut follower| async move {
             let entries = follower.next().await?;
             // The level may have risen since the feed began.
             supported.admit(&follower.node)?;
+            follower.check_site()?;
             Ok::<_, Status>(Some((wire::FollowRecordResponse { entries }, follower)))
         }))))
     }
@@ -341,6 +343,7 @@ async fn subtrees(replica: &Replica, runs: Vec<wire::Subtrees>) -> Result<Vec<By
 /// A worker's position in a shard's audit log.
 struct Follower {
     node: Arc<Node>,
+    caller: Extensions,
     shard: ShardId,
     /// The entries that the worker needs, or none for all.
     selectors: Arc<[Selector]>,
@@ -381,6 +384,15 @@ impl Follower {
                 Ok(Err(_)) => return Err(Status::unavailable("this node's replica has stopped")),
                 Err(_) => return Ok(Vec::new()),
             }
+        }
+    }
+
+    /// Ends the feed if the shard no longer allows the worker's site. The worker then connects again, and is refused or
+    /// continues without content.
+    fn check_site(&self) -> Result<(), Status> {
+        match self.has_content && residency::admit_reader(&self.caller, &self.node, self.shard).is_err() {
+            true => Err(Status::unavailable("the shard's sites have changed")),
+            false => Ok(()),
         }
     }
 
