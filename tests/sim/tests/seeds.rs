@@ -113,6 +113,12 @@ fn more_world_seeds_finish_a_move_that_a_partition_interrupts() {
     pass(6_000_780_370, 1);
 }
 
+/// In this seed, a worker calls an isolated node that does not know that a shard is no longer confined.
+#[test]
+fn more_world_seeds_keep_workers_running_when_a_shard_is_unconfined() {
+    pass(6_000_810_067, 1);
+}
+
 #[test]
 fn different_seeds_pass_and_produce_different_traces() {
     let hash = |seed: &str| {

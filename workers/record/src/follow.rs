@@ -198,7 +198,7 @@ impl Follow {
         let mut client = shared.connect(&address)?;
         match tokio::time::timeout(IDLE_TIMEOUT, client.follow_record(request)).await {
             Ok(Ok(feed)) => self.feed = Some((address, feed.into_inner())),
-            Ok(Err(status)) if !is_retryable(&status) => return Err(refused(&address, &status)),
+            Ok(Err(status)) if !shared.may_retry(self.shard, &status) => return Err(refused(&address, &status)),
             _ => self.failures += 1,
         }
         Ok(())

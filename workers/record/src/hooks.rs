@@ -40,8 +40,11 @@ impl Record {
                 };
                 Ok(if response.done { Ok(Some(response)) } else { Err(response.leader) })
             });
-            if let Some(response) = response.await? {
-                return Ok(response);
+            match response.await {
+                Ok(Some(response)) => return Ok(response),
+                // The shard may have lost this worker's site meanwhile.
+                Err(error) if !self.is_withheld(shard) => return Err(error),
+                _ => {}
             }
         }
         tokio::time::sleep(wait).await;

@@ -301,6 +301,13 @@ impl Shared {
         self.state.lock().unwrap_or_else(PoisonError::into_inner).locations.room_shard(shard).cloned()
     }
 
+    /// Like [`is_retryable`], for a call about a shard. After the shard's sites have changed, a lagging node may refuse
+    /// content that the latest report allows. Nodes give that refusal no code of its own.
+    pub(crate) fn may_retry(&self, shard: ShardId, status: &Status) -> bool {
+        let is_allowed = || self.room_shard(shard).is_some_and(|shard| !shard.is_withheld);
+        is_retryable(status) || (status.message().starts_with(&format!("shard {shard} is confined")) && is_allowed())
+    }
+
     /// Merges a node's report into the known locations, and returns the result.
     pub(crate) fn renew_locations(&self, report: wire::ListReplicasResponse) -> Result<ShardLocations, RecordError> {
         let mut state = self.state.lock().unwrap_or_else(PoisonError::into_inner);
@@ -374,7 +381,7 @@ impl Shared {
             for address in self.locations().readers(shard, &self.config.site) {
                 match tokio::time::timeout(RESPONSE_TIMEOUT, call(self.client(&address)?)).await {
                     Ok(Ok(value)) => return Ok(value),
-                    Ok(Err(status)) if !is_retryable(&status) => return Err(refused(&address, &status)),
+                    Ok(Err(status)) if !self.may_retry(shard, &status) => return Err(refused(&address, &status)),
                     Ok(Err(status)) => why = format!("{address}: {}", status.message()),
                     Err(_) => why = format!("{address} did not respond"),
                 }
@@ -429,7 +436,7 @@ impl Shared {
                         }
                         why
                     }
-                    Ok(Err(status)) if !is_retryable(&status) => return Err(refused(at, &status)),
+                    Ok(Err(status)) if !self.may_retry(shard, &status) => return Err(refused(at, &status)),
                     Ok(Err(status)) => format!("{at}: {}", status.message()),
                     Err(_) => format!("{at} did not respond"),
                 },
