@@ -11,7 +11,7 @@ use hansard_domain::{
     NodeId, ShardId,
     meta::{MetaView, SiteName},
     placement::{
-        next_step,
+        next_step, settled,
         survival::{self, Cost},
     },
 };
@@ -23,7 +23,7 @@ use super::{
     invariants, repairs,
 };
 use crate::{
-    content, hooks,
+    content, evidence, hooks,
     layout::{Size, site},
     run::{LIVENESS, Run, START},
     seed::Plan,
@@ -195,16 +195,28 @@ impl<'a> Play<'a> {
         if self.loses_during_changes {
             self.start_change()?;
         }
+        let previewed = settled(evidence::view(&self.run.supervisor.stores()).context("no node knows the cluster")?);
+        let previewed = self.loses_during_changes.then_some(previewed);
         self.destroy(machine, whole_site)?;
         // During a change, the worse of the claims for the old and the new placement applies.
         let views = [Some(view), self.loses_during_changes.then(|| self.view()).transpose()?];
         let has_meta = |view: &MetaView| view.meta.iter().all(|meta| repairs::has_quorum(meta, &self.dead));
-        self.needs_rebuild = !views.iter().flatten().all(has_meta);
+        self.needs_rebuild = !views.iter().flatten().chain(&previewed).all(has_meta);
         let mut surviving = if self.needs_rebuild { BTreeMap::new() } else { self.rooms.clone() };
+        let costs = |view: &MetaView| {
+            survival::assess(view, |_| true).into_iter().map(move |claim| match whole_site {
+                true => claim.sites.get(site(machine)).copied().unwrap_or_default(),
+                false => claim.node,
+            })
+        };
+        // A move takes effect just before `meta` records it, so an outage that its preview predicts is allowed too.
+        for (place, cost) in previewed.iter().flat_map(|view| view.places().zip(costs(view))) {
+            if cost > Cost::Nothing {
+                surviving.remove(&place.shard);
+            }
+        }
         for view in views.iter().flatten() {
-            for (place, claim) in view.places().zip(survival::assess(view, |_| true)) {
-                let cost =
-                    if whole_site { claim.sites.get(site(machine)).copied().unwrap_or_default() } else { claim.node };
+            for (place, cost) in view.places().zip(costs(view)) {
                 if cost == Cost::Nothing {
                     ensure!(place.shard != ShardId::META || has_meta(view), "meta was said to survive");
                     continue;
