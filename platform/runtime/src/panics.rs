@@ -2,11 +2,24 @@
 //! survive the loss of a process, but not a process that continues in a corrupt state.
 
 use std::backtrace::Backtrace;
-use std::panic;
+use std::cell::Cell;
+use std::panic::{self, AssertUnwindSafe};
 
 /// The libraries that may panic on input from a peer, on damaged search index files, or on an uploaded archive. Their
 /// callers catch the panic, and have no important state half-updated at that point.
-const CAUGHT: [&str; 7] = ["ldap3", "lber", "tantivy", "ownedbytes", "bitpacking", "lzma", "bzip2"];
+const CAUGHT: [&str; 8] = ["ldap3", "lber", "tantivy", "ownedbytes", "bitpacking", "byteorder", "lzma", "bzip2"];
+
+thread_local! {
+    static IS_CONTAINED: Cell<bool> = const { Cell::new(false) };
+}
+
+/// Runs `read`, and returns `None` if it panics in any crate. It must not change state that outlives such a failure.
+pub fn contain<T>(read: impl FnOnce() -> T) -> Option<T> {
+    let was_contained = IS_CONTAINED.replace(true);
+    let result = panic::catch_unwind(AssertUnwindSafe(read));
+    IS_CONTAINED.set(was_contained);
+    result.ok()
+}
 
 /// Returns whether a source file belongs to one of the [`CAUGHT`] libraries. A crate's folder has the crate's name,
 /// usually followed by its version.
@@ -16,11 +29,11 @@ fn is_caught(source: &str) -> bool {
 }
 
 /// Installs a hook that logs a panic with its location and aborts the process, unless the panic is in one of the
-/// libraries whose panics are caught. Use it in server processes, not in tests.
+/// libraries whose panics are caught, or inside [`contain`]. Use it in server processes, not in tests.
 pub fn abort_on_panic() {
     let default = panic::take_hook();
     panic::set_hook(Box::new(move |info| {
-        if let Some(place) = info.location().filter(|place| is_caught(place.file())) {
+        if let Some(place) = info.location().filter(|place| IS_CONTAINED.get() || is_caught(place.file())) {
             tracing::warn!(%place, "caught a library panic on unreadable input");
             return;
         }
@@ -40,6 +53,13 @@ pub fn abort_on_panic() {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn containment_ends_with_the_call() {
+        assert_eq!(contain(|| IS_CONTAINED.get()), Some(true));
+        assert_eq!(contain(|| panic!("damaged")), None::<()>);
+        assert!(!IS_CONTAINED.get());
+    }
 
     #[test]
     fn only_libraries_whose_panics_are_caught_may_panic() {

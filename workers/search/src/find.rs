@@ -1,18 +1,16 @@
 //! Runs a query against the index, restricted to the messages that the searching user may see.
 
 use std::cmp::Reverse;
-use std::collections::{BinaryHeap, HashMap};
-use std::sync::{Arc, Mutex, PoisonError};
+use std::collections::BinaryHeap;
+use std::sync::Arc;
 
 use hansard_domain::{RoomId, VisibleRanges};
 use tantivy::collector::{Collector, SegmentCollector};
-use tantivy::columnar::Column;
-use tantivy::index::SegmentId;
 use tantivy::query::{Bm25StatisticsProvider, BooleanQuery, ConstScoreQuery, Occur, Query, TermSetQuery};
 use tantivy::schema::Field;
-use tantivy::{DocId, Score, Searcher, SegmentReader, Term};
+use tantivy::{DocId, Score, SegmentReader, Term};
 
-use crate::documents::{EDIT, ROOM, SEQ, TIME};
+use crate::columns::{Columns, ColumnsBySegment};
 use crate::error::SearchError;
 use crate::index::Index;
 use crate::query::SearchQuery;
@@ -111,7 +109,7 @@ impl Index {
             query = Box::new(BooleanQuery::new(vec![(Occur::Must, in_rooms), (Occur::Must, query)]));
         }
         let collector = HitCollector {
-            rooms: self.rooms.of(&searcher)?,
+            columns: self.columns.of(&searcher)?,
             audience: audience.clone(),
             from_us: search.from_us,
             until_us: search.until_us,
@@ -125,17 +123,16 @@ impl Index {
 
     /// Whether the query's period ends before every text in the index.
     pub(crate) fn is_before_all_texts(&self, search: &SearchQuery) -> bool {
-        let is_later = |segment: &SegmentReader| {
-            segment.fast_fields().i64(TIME).is_ok_and(|times| times.min_value() >= search.until_us)
-        };
-        search.until_us < i64::MAX && self.reader.searcher().segment_readers().iter().all(is_later)
+        let are_later =
+            |segments: ColumnsBySegment| segments.values().all(|columns| columns.time.min_value() >= search.until_us);
+        search.until_us < i64::MAX && self.columns.of(&self.reader.searcher()).is_ok_and(are_later)
     }
 
     /// Returns when a message was sent, or `None` if it is not searchable.
     pub(crate) fn sent_at(&self, room: RoomId, seq: u64) -> Result<Option<i64>, SearchError> {
         let searcher = self.reader.searcher();
         let collector = HitCollector {
-            rooms: self.rooms.of(&searcher)?,
+            columns: self.columns.of(&searcher)?,
             audience: Audience::Everything,
             from_us: 0,
             until_us: i64::MAX,
@@ -148,45 +145,9 @@ impl Index {
     }
 }
 
-/// Caches the room ids of each index segment, in the order of the room column's ordinals.
-#[derive(Default)]
-pub(crate) struct Rooms(Mutex<HashMap<SegmentId, Arc<Vec<RoomId>>>>);
-
-type RoomsBySegment = HashMap<SegmentId, Arc<Vec<RoomId>>>;
-
-impl Rooms {
-    /// Returns the rooms of a searcher's segments, and drops other segments from the cache.
-    fn of(&self, searcher: &Searcher) -> tantivy::Result<RoomsBySegment> {
-        let mut known = self.0.lock().unwrap_or_else(PoisonError::into_inner);
-        let mut now = RoomsBySegment::new();
-        for segment in searcher.segment_readers() {
-            let id = segment.segment_id();
-            let rooms = match known.get(&id) {
-                Some(rooms) => rooms.clone(),
-                None => Arc::new(rooms_of(segment)?),
-            };
-            now.insert(id, rooms);
-        }
-        if now.len() != known.len() || now.keys().any(|id| !known.contains_key(id)) {
-            known.clone_from(&now);
-        }
-        Ok(now)
-    }
-}
-
-fn rooms_of(segment: &SegmentReader) -> tantivy::Result<Vec<RoomId>> {
-    let Some(column) = segment.fast_fields().bytes(ROOM)? else { return Ok(Vec::new()) };
-    let (mut rooms, mut ids) = (Vec::with_capacity(column.num_terms()), column.dictionary().stream()?);
-    while ids.advance() {
-        // All keys are room ids. An invalid key becomes the default id, which matches no room.
-        rooms.push(RoomId::from_slice(ids.key()).unwrap_or_default());
-    }
-    Ok(rooms)
-}
-
 /// Collects the top hits that the user may see.
 struct HitCollector {
-    rooms: RoomsBySegment,
+    columns: ColumnsBySegment,
     audience: Audience,
     from_us: i64,
     until_us: i64,
@@ -197,14 +158,10 @@ struct HitCollector {
 }
 
 struct SegmentHitCollector {
-    rooms: Arc<Vec<RoomId>>,
+    columns: Arc<Columns>,
     /// Maps each room of the segment to its index in the audience, or to `None` if the room is not visible.
     visible: Option<Vec<Option<u32>>>,
     audience: Audience,
-    room: Column<u64>,
-    seq: Column<u64>,
-    edit: Option<Column<u64>>,
-    time: Column<i64>,
     from_us: i64,
     until_us: i64,
     best_first: bool,
@@ -220,24 +177,15 @@ impl Collector for HitCollector {
     type Child = SegmentHitCollector;
 
     fn for_segment(&self, _number: u32, segment: &SegmentReader) -> tantivy::Result<SegmentHitCollector> {
-        let columns = segment.fast_fields();
-        let rooms = self.rooms.get(&segment.segment_id()).cloned().unwrap_or_default();
-        let room = match columns.bytes(ROOM)? {
-            Some(column) => column.ords().clone(),
-            None => Column::build_empty_column(segment.max_doc()),
-        };
+        let columns = self.columns[&segment.segment_id()].clone();
         let visible = match &self.audience {
             Audience::Everything => None,
-            Audience::Rooms(visible) => Some(audience_indexes(&rooms, visible)),
+            Audience::Rooms(visible) => Some(audience_indexes(&columns.rooms, visible)),
         };
         Ok(SegmentHitCollector {
-            rooms,
+            columns,
             visible,
             audience: self.audience.clone(),
-            room,
-            seq: columns.u64(SEQ)?,
-            edit: columns.column_opt(EDIT)?,
-            time: columns.i64(TIME)?,
             from_us: self.from_us,
             until_us: self.until_us,
             best_first: self.best_first,
@@ -286,7 +234,8 @@ impl SegmentCollector for SegmentHitCollector {
     type Fruit = Vec<Hit>;
 
     fn collect(&mut self, doc: DocId, score: Score) {
-        let Some(time_us) = self.time.first(doc).filter(|time| (self.from_us..self.until_us).contains(time)) else {
+        let Some(time_us) = self.columns.time.first(doc).filter(|time| (self.from_us..self.until_us).contains(time))
+        else {
             return;
         };
         let score = if self.best_first { score.max(0.0).to_bits() } else { 0 };
@@ -298,13 +247,13 @@ impl SegmentCollector for SegmentHitCollector {
         {
             return;
         }
-        let Some(number) = self.room.first(doc).and_then(|number| usize::try_from(number).ok()) else { return };
-        let seq = self.seq.first(doc).unwrap_or(0);
-        let edit = || self.edit.as_ref().and_then(|edit| edit.first(doc)).unwrap_or(0);
+        let Some(number) = self.columns.room.first(doc).and_then(|number| usize::try_from(number).ok()) else { return };
+        let seq = self.columns.seq.first(doc).unwrap_or(0);
+        let edit = || self.columns.edit.as_ref().and_then(|edit| edit.first(doc)).unwrap_or(0);
         if !self.is_visible(number, seq, edit) {
             return;
         }
-        let Some(room) = self.rooms.get(number).copied() else { return };
+        let Some(room) = self.columns.rooms.get(number).copied() else { return };
         let edit = edit();
         // Nodes would withhold a text that is only for auditors, but the position of the next page could reveal it.
         if edit == seq && !self.is_audit {

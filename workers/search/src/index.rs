@@ -15,9 +15,9 @@ use tantivy::query::{BooleanQuery, Occur, Query, TermQuery, TermSetQuery};
 use tantivy::schema::{Field, IndexRecordOption, Value};
 use tantivy::{IndexReader, IndexWriter, ReloadPolicy, TantivyDocument, TantivyError, Term};
 
+use crate::columns::ColumnCache;
 use crate::documents::{Fields, Original, TextVersion, erased_seqs};
 use crate::error::SearchError;
-use crate::find::Rooms;
 use crate::folder::{self, NextIndexes};
 use crate::low_priority::with_low_priority;
 use crate::query::with_file;
@@ -58,7 +58,7 @@ const HEARTBEAT_US: i64 = 1_000_000;
 pub struct Index {
     pub(crate) reader: IndexReader,
     pub(crate) fields: Fields,
-    pub(crate) rooms: Rooms,
+    pub(crate) columns: ColumnCache,
     index: tantivy::Index,
     cluster: String,
     state: Mutex<State>,
@@ -131,7 +131,7 @@ impl Index {
             deleted_since: if deleted { overdue() } else { None },
         };
         let (cluster, state, (_, fields)) = (cluster.to_owned(), Mutex::new(state), Fields::schema());
-        Ok(Self { reader, fields, rooms: Rooms::default(), index, cluster, state, progress, _lock: lock })
+        Ok(Self { reader, fields, columns: ColumnCache::default(), index, cluster, state, progress, _lock: lock })
     }
 
     fn lock(&self) -> MutexGuard<'_, State> {
@@ -272,7 +272,7 @@ impl Index {
             commit.set_payload(&payload);
             commit.commit()
         })?;
-        self.reader.reload()?;
+        self.reload()?;
         state.originals.clear();
         (state.uncommitted_bytes, state.uncommitted_since) = (0, None);
         (state.is_progress_committed, state.committed_at) = (true, Instant::now());
@@ -324,9 +324,15 @@ impl Index {
         }
     }
 
+    /// Switches to the current segments. The cache must follow, or it would keep deleted files open.
+    fn reload(&self) -> tantivy::Result<()> {
+        self.reader.reload()?;
+        self.columns.of(&self.reader.searcher()).map(drop)
+    }
+
     /// Deletes the files that are no longer in use.
     fn collect_garbage(&self) -> Result<(), SearchError> {
-        self.reader.reload()?;
+        self.reload()?;
         let collected = self.lock().writer.garbage_collect_files();
         collected.wait()?;
         Ok(())

@@ -5,6 +5,7 @@
 //! same rules as history. So even an index that lags cannot reveal text that was edited away, redacted or erased, or
 //! that was sent before the user joined.
 
+mod columns;
 mod documents;
 mod error;
 mod excerpt;

@@ -13,10 +13,12 @@ use hansard_proto::convert::{bytes, id_of_bytes};
 use hansard_proto::rpc::Status;
 use hansard_proto::{reason, status};
 use hansard_record::{Record, RecordError, SearchHandler};
+use hansard_runtime::panics;
 use tokio::sync::{Notify, Semaphore};
 use tokio::task::block_in_place;
 use tonic::Code;
 
+use crate::error::SearchError;
 use crate::excerpt::excerpt;
 use crate::find::{Audience, Hit};
 use crate::index::Index;
@@ -101,7 +103,7 @@ impl SearchService {
         let search = move || {
             // The blocking task continues if the caller is cancelled, so it must own the permit.
             let _permit = permit;
-            index.find(&query, &audience, limit)
+            panics::contain(|| index.find(&query, &audience, limit)).unwrap_or(Err(SearchError::Damaged))
         };
         let found = tokio::task::spawn_blocking(search).await.map_err(failed).and_then(|found| found.map_err(failed));
         found.inspect_err(|_| self.index_failed.notify_one())

@@ -437,3 +437,20 @@ fn invisible_characters_and_markdown_do_not_hide_a_word() {
         assert_eq!(find(&index, &all_rooms(), &search(&[word])).len(), texts.len());
     }
 }
+
+#[test]
+fn queries_share_the_columns_of_a_segment_until_it_is_deleted() {
+    let folder = tempfile::tempdir().unwrap();
+    let (index, mut record) = (Index::open(folder.path(), "c").unwrap(), Record::default());
+    record.post(OPS, ANN, "hello");
+    record.add(Kind::Erased, OPS, BOB, &Content { gone: Some("1".into()), ..Content::default() });
+    index.add(SHARD, &record.entries[..1]).unwrap();
+    index.commit().unwrap();
+    let columns = index.columns.of(&index.reader.searcher()).unwrap().into_values().next().unwrap();
+    let ends_at = |until_us| SearchQuery { until_us, ..SearchQuery::read(&search(&["hello"])).unwrap() };
+    assert!(index.is_before_all_texts(&ends_at(0)) && !index.is_before_all_texts(&ends_at(1)));
+    assert_eq!(std::sync::Arc::strong_count(&columns), 2);
+    index.add(SHARD, &record.entries[1..]).unwrap();
+    index.commit().unwrap();
+    assert_eq!(std::sync::Arc::strong_count(&columns), 1);
+}
