@@ -9,6 +9,11 @@ use hansard_proto::reason;
 #[error("deactivating the account")]
 pub(super) struct Deactivation;
 
+/// Marks an error as coming from `cluster failover`.
+#[derive(Debug, thiserror::Error)]
+#[error("requesting the failover")]
+pub(super) struct Failover;
+
 /// Marks a reused request id as coming from `hook create` or `hook rotate`, which generate a secret in each run.
 #[derive(Debug, thiserror::Error)]
 #[error("an earlier run with this request id has reached the cluster, and its secret cannot be shown again")]
@@ -26,11 +31,15 @@ pub(crate) fn advice(error: &anyhow::Error) -> Option<&'static str> {
     if error.is::<NewSecret>() {
         return Some("if `hansard hook list` shows the webhook, run `hansard hook rotate` without --request-id");
     }
-    let is_deactivation = error.is::<Deactivation>();
+    let (is_deactivation, is_failover) = (error.is::<Deactivation>(), error.is::<Failover>());
     let error = error.downcast_ref::<ClientError>()?;
     Some(match error {
         _ if is_deactivation && error.reason() == Some(reason::OFFICE_ALONE) => {
             "to block the user in this office now, use `hansard operator cut` or `hansard token revoke`"
+        }
+        _ if is_failover && error.reason() == Some(reason::OFFICE_ALONE) => {
+            "this router cannot reach the majority of `meta`: use another office's router or, if that majority is \
+             destroyed, `hansard recover`"
         }
         ClientError::Unreachable(_) => "check --router (or HANSARD_ROUTER), and that the router is running",
         ClientError::Unknown { request_id: Some(_), detail } if detail.reason == reason::OFFICE_ALONE => {
@@ -104,6 +113,7 @@ mod tests {
         assert!(advice(&refused("NOT_OPERATOR")).unwrap().contains("role \"operator\""));
         assert!(advice(&refused("STORAGE_FULL")).unwrap().contains("contact an operator"));
         assert!(advice(&refused("OFFICE_ALONE").context(Deactivation)).unwrap().contains("operator cut"));
+        assert!(advice(&refused("OFFICE_ALONE").context(Failover)).unwrap().contains("hansard recover"));
         assert!(advice(&refused("SOMETHING_NEW")).is_none());
         let unknown = |request_id| ClientError::Unknown { detail: Box::default(), request_id };
         assert!(advice(&unknown(Some("ab".into())).into()).unwrap().contains("--request-id"));

@@ -1,10 +1,11 @@
 //! `hansard cluster failover` and `declare-lost`, and the formatting of forced failovers for other commands.
 
+use anyhow::Context;
 use clap::Args;
 use hansard_client::Client;
 use hansard_client::v1::{Act, ActState, GetClusterStatusResponse, LostShard, NodeState, Rescue, RescueStatus, Shard};
 
-use super::offices;
+use super::{advice, offices};
 use crate::output::render;
 
 /// How long after approval a request is still shown with its data loss warning, in seconds.
@@ -36,7 +37,7 @@ pub(crate) struct DeclareLostArgs {
 }
 
 pub(super) async fn request(client: &Client, args: FailoverArgs) -> anyhow::Result<Act> {
-    Ok(client.ask_to_rescue(&args.office, args.gone).await?)
+    client.ask_to_rescue(&args.office, args.gone).await.context(advice::Failover)
 }
 
 /// Warns about the data that a forced failover or an office's ack mode can lose. Operators see the warning when they

@@ -4,9 +4,9 @@ use std::io::{self, IsTerminal};
 use std::time::Duration;
 
 use clap::Args;
-use hansard_client::v1::{Survival, preview_layout_request::Change};
 use hansard_client::{Client, ClientError};
 use hansard_domain::placement::survival::shard_list;
+use hansard_proto::v1::{self, Act, ActState, Survival, preview_layout_request::Change};
 
 use crate::exit::Failure;
 use crate::output::{Output, print, render};
@@ -40,14 +40,7 @@ pub(super) async fn dry_run(client: &Client, output: Output, change: Option<Chan
 
 /// Prints the change's warnings. If there are any, an operator at a terminal must confirm.
 pub(super) async fn confirm(client: &Client, change: Change, is_confirmed: bool) -> anyhow::Result<()> {
-    let warnings = match tokio::time::timeout(PREVIEW_TIMEOUT, client.preview_layout(change)).await {
-        Ok(Ok(preview)) => preview.warnings,
-        Err(_) | Ok(Err(ClientError::Unknown { .. } | ClientError::Unreachable(_))) => {
-            vec!["the cluster did not report the effect of this change in time".to_owned()]
-        }
-        // The command reports a refusal itself. It can also succeed, as a retry or with a release that has no previews.
-        Ok(Err(_)) => Vec::new(),
-    };
+    let warnings = warnings_of(client, change).await;
     warn(&warnings);
     if warnings.is_empty() || is_confirmed || !io::stdin().is_terminal() || !io::stderr().is_terminal() {
         return Ok(());
@@ -57,6 +50,42 @@ pub(super) async fn confirm(client: &Client, change: Change, is_confirmed: bool)
     match answer.unwrap_or_default().trim().to_ascii_lowercase().as_str() {
         "y" | "yes" => Ok(()),
         _ => anyhow::bail!("cancelled: nothing was changed"),
+    }
+}
+
+/// Prints the warnings of the pending requests that would change the layout, for the operator who reviews them.
+pub(super) async fn warn_of_requests(client: &Client, approvals: &[Act]) {
+    for approval in approvals.iter().filter(|approval| approval.state() == ActState::Open) {
+        let Some(change) = requested_change(approval.clone()) else { continue };
+        for warning in warnings_of(client, change).await {
+            warn(&[format!("request {}: {warning}", approval.id)]);
+        }
+    }
+}
+
+fn requested_change(approval: Act) -> Option<Change> {
+    let (Act { set_shard, set_office, strict, rescue, lost_shard, .. }, request_id) = (approval, String::new());
+    if set_shard.is_some() {
+        Some(Change::SetShard(v1::SetShardRequest { request_id, change: set_shard }))
+    } else if set_office.is_some() {
+        Some(Change::SetOffice(v1::SetOfficeRequest { request_id, office: set_office, strict }))
+    } else if rescue.is_some() {
+        Some(Change::RescueOffice(v1::RescueOfficeRequest { request_id, rescue }))
+    } else if lost_shard.is_some() {
+        Some(Change::DeclareShardLost(v1::DeclareShardLostRequest { request_id, lost_shard }))
+    } else {
+        None
+    }
+}
+
+async fn warnings_of(client: &Client, change: Change) -> Vec<String> {
+    match tokio::time::timeout(PREVIEW_TIMEOUT, client.preview_layout(change)).await {
+        Ok(Ok(preview)) => preview.warnings,
+        Err(_) | Ok(Err(ClientError::Unknown { .. } | ClientError::Unreachable(_))) => {
+            vec!["the cluster did not report the effect of this change in time".to_owned()]
+        }
+        // The command reports a refusal itself. It can also succeed, as a retry or with a release that has no previews.
+        Ok(Err(_)) => Vec::new(),
     }
 }
 

@@ -163,7 +163,9 @@ async fn list_approvals(args: &ListApprovalsArgs) -> anyhow::Result<()> {
     let all = pages::all(async |size, token| {
         client.acts(args.open, size, token).await.map(|page| (page.acts, page.next_page_token))
     });
-    list(&client, &args.options, &all.await?).await
+    let approvals = all.await?;
+    super::layout::warn_of_requests(&client, &approvals).await;
+    list(&client, &args.options, &approvals).await
 }
 
 /// Returns whether a password reset was completed by e-mailing the link. Such a request ends without an approver, and

@@ -1,10 +1,22 @@
 //! Operators preview, change and undo layouts, and acks follow the sites of the replicas.
 
+use std::process::Command;
+
 use hansard_client::RequestId;
 use hansard_client::v1::{CreateRoomRequest, CreateRoomResponse};
 
 use crate::failover::{approve_open_request, connect, json, printed, run, until_status_shows};
 use crate::harness::{BOSTON, Browser, Cluster, DENVER, eventually};
+
+/// Runs a command at a terminal, where the user types `input`.
+fn exit_code_at_a_terminal(command: &Command, input: &str) -> Option<i32> {
+    let script = "import os, subprocess, sys; keys, tty = os.openpty(); os.write(keys, sys.argv[1].encode()); \
+                  sys.exit(subprocess.call(sys.argv[2:], stdin=tty, stderr=tty))";
+    let mut python = Command::new("python3");
+    python.args(["-c", script, input]).arg(command.get_program()).args(command.get_args());
+    python.envs(command.get_envs().filter_map(|(name, value)| Some((name, value?))));
+    python.output().unwrap().status.code()
+}
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn decommission_that_reduces_redundancy_warns_and_is_reported() {
@@ -12,12 +24,16 @@ async fn decommission_that_reduces_redundancy_warns_and_is_reported() {
     let alice = |line: &str| run(cluster, "alice", 0, line);
     let warning = "warning: after this change, losing one node can stop shards meta, 0, 1";
     assert!(alice("cluster decommission node3 --dry-run").contains(warning));
-    assert!(!alice("cluster status").contains("decommission"), "a dry run changes nothing");
+    let decommission = cluster.command("alice", 0, &["cluster", "decommission", "node3"]);
+    assert_eq!(exit_code_at_a_terminal(&decommission, "n\n"), Some(1));
+    assert!(!alice("cluster status").contains("decommission"), "a dry run or a declined command changes nothing");
     eventually("the cluster is redundant", || alice("cluster status").contains("of any one node or site")).await;
     assert_eq!(cluster.try_run("alice", 0, &["cluster", "upgrade", "--dry-run"]).status.code(), Some(2));
     assert!(alice("cluster decommission node3").contains(warning));
     eventually("the status reports it", || alice("cluster status").contains("REDUNDANCY in shards meta, 0, 1")).await;
     assert!(alice("cluster decommission node2 --dry-run").contains("losing one node can destroy the data"));
+    let decommission = cluster.command("alice", 0, &["cluster", "decommission", "node2"]);
+    assert_eq!(exit_code_at_a_terminal(&decommission, "y\n"), Some(0));
 }
 
 // Promise acks-survive-office-loss.
@@ -64,4 +80,9 @@ async fn confined_shard_without_a_home_gives_final_acks_only_from_two_sites() {
 
     cluster.dev(&["join", "bangalore"]);
     tokio::time::timeout(crate::harness::TEST_TIMEOUT, bob.settled()).await.expect("the ack becomes final").unwrap();
+
+    approved("cluster shards set 0 --spread");
+    let request = json(cluster, "operator1", BOSTON, "cluster shards set 0 --office denver");
+    let (id, listed) = (request["id"].as_str().unwrap(), run(cluster, "operator2", BOSTON, "operator acts"));
+    assert!(listed.contains(&format!("request {id}: after this change, losing the site denver can stop")), "{listed}");
 }
