@@ -112,8 +112,14 @@ pub(crate) async fn run(args: RecoverArgs) -> Result<Exit> {
     };
     let rebuild = block_in_place(|| Rebuild::begin_planned(&config, bytes, plan.clone(), &OsEntropy))?;
     let loaded = async {
-        args.plan.as_deref().filter(|_| is_first).map_or(Ok(()), |path| write_plan(path, &file))?;
-        Box::pin(share.load(&rebuild, &config, &mut options)).await
+        let plan_path = args.plan.as_deref().filter(|_| is_first);
+        plan_path.map_or(Ok(()), |path| write_plan(path, &file))?;
+        let loaded = Box::pin(share.load(&rebuild, &config, &mut options)).await;
+        if let Some(path) = plan_path.filter(|_| loaded.is_err()) {
+            // Another attempt makes a new plan, and reports this file if it is still there.
+            let _ = std::fs::remove_file(path);
+        }
+        loaded
     };
     if let Err(error) = loaded.await {
         discard(rebuild);
