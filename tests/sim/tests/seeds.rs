@@ -120,6 +120,11 @@ fn more_world_seeds_keep_workers_running_when_a_shard_is_unconfined() {
 }
 
 #[test]
+fn more_world_seeds_survive_the_loss_of_a_site_while_meta_replaces_a_voter() {
+    pass(6_000_810_389, 1);
+}
+
+#[test]
 fn different_seeds_pass_and_produce_different_traces() {
     let hash = |seed: &str| {
         let run = Command::new(env!("CARGO_BIN_EXE_hansard-sim")).args(["--seed", seed, "--quiet"]).output().unwrap();
