@@ -130,7 +130,7 @@ class Drill:
         added = cluster.add_nodes([VAULT] * 3)
         cluster.start(*added)
         for node in added:
-            cluster.operate("cluster", "join", node.name)
+            self.join(node)
         for shard in [name for name, sites in self.confinement.items() if sites == [VAULT]]:
             command = ("backup", "restore-shard", shard, "--store", self.store, *OPERATORS, "--config")
             outside, inside = cluster.nodes[0], self.random.choice(added)
@@ -141,6 +141,16 @@ class Drill:
             cluster.approve("cluster", "declare-lost", shard)
         cluster.start_router(VAULT)
         self.rewind_vault()
+
+    def join(self, node: Server) -> None:
+        """A restored cluster may activate the node by itself, and then refuses the command."""
+
+        def attempt() -> None:
+            states = [known["state"] for known in self.status()["nodes"] if known["name"] == node.name]
+            if states != ["NODE_STATE_ACTIVE"]:
+                self.cluster.operate_once("cluster", "join", node.name)
+
+        retry(attempt)
 
     def rewind_vault(self) -> None:
         for room in self.rooms:

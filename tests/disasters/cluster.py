@@ -146,9 +146,12 @@ class Cluster:
         return done.stdout + (done.stderr if status else "")
 
     def operate(self, *args: str, operator: int = 0) -> str:
+        return retry(lambda: self.operate_once(*args, operator=operator))
+
+    def operate_once(self, *args: str, operator: int = 0) -> str:
         router = self.grpc[next(iter(self.routers))]
         env = {"HANSARD_ROUTER": f"http://{router}", "HANSARD_TOKEN": self.tokens[operator]}
-        return retry(lambda: self.run(*args, "--output", "json", env=env))
+        return self.run(*args, "--output", "json", env=env)
 
     def approve(self, *args: str) -> None:
         """Makes a request, and has the second operator approve it."""
