@@ -15,8 +15,8 @@ use hansard_domain::bug::{self, Bug};
 
 use crate::{child_output::violations, growth, offices, world};
 
-/// The maximum number of seeds per bug. The rarest bug shows in about one seed in twenty.
-pub(crate) const SEEDS: u64 = 100;
+/// The maximum number of seeds per bug. The rarest bug shows in about one seed in forty.
+pub(crate) const SEEDS: u64 = 300;
 
 /// The bugs that the simulation may miss, with the tests that detect each. Either another safeguard masks the bug, or
 /// it needs what no run has: files, workers, backups, branches of confined rooms, or a long snapshot transfer.
