@@ -69,17 +69,18 @@ async fn wait_until_repaired(cluster: &Cluster) {
 /// Takes a backup with these worker settings, and returns its report of the unreachable shards.
 pub(crate) fn take_partial_backup(cluster: &Cluster, store: &Path, settings: &str) -> String {
     let mut report = String::new();
-    // On a busy machine, the shards may not pause within a short timeout.
+    // The last timeout is the default. A shorter one can end before the shards pause on a busy machine, or while the
+    // search for a healthy shard's leader waits for an unreachable replica.
     for patience in ["6", "20", "60"] {
         let mut command = backup(&["create", "--patience-seconds", patience], &[store]);
         let (code, text) = run(command.arg("--config").arg(cluster.data().join("dev").join(settings))).unwrap_err();
         assert_eq!(code, 7, "{text}");
-        if text.contains("other shards are backed up") {
+        if text.contains("because shard ") && text.contains("other shards are backed up") {
             return text;
         }
         report = text;
     }
-    panic!("no backup was taken: {report}")
+    panic!("no backup lacks exactly one shard: {report}")
 }
 
 /// Exports and verifies the audit log, and returns the report.
