@@ -60,7 +60,7 @@ fn more_growth_seeds_pass_and_three_replay_to_the_same_trace() {
 #[test]
 fn more_growth_seeds_fail_over_a_confined_shard() {
     let run =
-        Command::new(env!("CARGO_BIN_EXE_hansard-sim")).args(["--seed", "5000000001", "--quiet"]).output().unwrap();
+        Command::new(env!("CARGO_BIN_EXE_hansard-sim")).args(["--seed", "5000000049", "--quiet"]).output().unwrap();
     let stdout = String::from_utf8_lossy(&run.stdout);
     assert!(run.status.success() && stdout.contains(" confined_failovers=1 "), "{stdout}");
 }
