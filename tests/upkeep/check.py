@@ -49,12 +49,16 @@ def gap_in_one_log_copies_only_that_shard_again(cluster):
     room = cluster.room()
 
     def is_gap_in_some_shards_only():
+        before = cluster.newest_manifest()["shards"]
         cluster.erase(room, cluster.send(room, "erase me"))
         wait("the scrub to start", lambda: cluster.metric("erasure_age_seconds"))
         wait("the scrub to end", lambda: not cluster.metric("erasure_age_seconds"))
         assert "has a gap" in cluster.backup("create")
-        # The erasure is also recorded in `meta`.
-        return shards_with_rows(cluster) in (1, 2)
+        # The erasure is also recorded in `meta`, and the first room shard stores the backup's cursor for `meta`.
+        after = cluster.newest_manifest()["shards"]
+        idle = [shard for name, shard in after.items() if shard["index"] == before[name]["index"]]
+        assert not any("rows" in shard for shard in idle), after
+        return idle and shards_with_rows(cluster)
 
     cluster.backup("create")
     # In its first seconds, a cluster writes to every shard.
