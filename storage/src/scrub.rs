@@ -2,6 +2,7 @@
 //! status.
 
 use std::sync::atomic::{AtomicBool, Ordering};
+use std::time::Duration;
 
 use hansard_domain::ShardId;
 
@@ -59,6 +60,11 @@ impl Store {
     /// Fails if storage fails, after calling the fatal hook.
     pub fn schedule_leftover_scrub(&self) -> Result<(), StoreError> {
         self.inner.tables.schedule_leftover_scrub()
+    }
+
+    /// Lets the next scrub rewrite files slowly, for at most `period` from now, so that it does not delay log syncs.
+    pub fn throttle_scrub(&self, period: Duration) {
+        self.inner.tables.throttle_scrub(period);
     }
 
     /// Starts removing erased data from the engine's older files, and all current log segments. To release the

@@ -7,6 +7,9 @@ mod pinned;
 mod reclaim;
 mod rocks;
 mod sim;
+mod throttle;
+
+use std::time::Duration;
 
 use bytes::Bytes;
 
@@ -104,6 +107,9 @@ pub trait Engine: View + 'static {
     fn scrub(&self, _ranges: Vec<(Bytes, Bytes)>, _include_blobs: bool) -> Result<(), EngineError> {
         Ok(())
     }
+
+    /// Lets the next [`scrub`](Self::scrub) work slowly, for at most `period` from now.
+    fn throttle_scrub(&self, _period: Duration) {}
 
     /// Returns whether all work scheduled by [`scrub`](Self::scrub) has finished.
     fn is_scrub_done(&self) -> Result<bool, EngineError> {

@@ -5,6 +5,7 @@ use std::io;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
+use std::time::Duration;
 
 use bytes::Bytes;
 use rocksdb::{
@@ -14,6 +15,7 @@ use rocksdb::{
 
 use super::pinned::Pinned;
 use super::reclaim::{GARBAGE_FRACTION, Reclaimer};
+use super::throttle::Throttle;
 use super::{Engine, EngineError, EngineMemory, MIN_BLOB_BYTES, View, Visit, WriteBatch, WriteOp};
 use crate::disk::{create_private_dir, free_bytes};
 use crate::error::OpenError;
@@ -80,6 +82,10 @@ const PARTITION_BYTES: usize = 4 << 10;
 /// size of all tables if that is less.
 const MAX_COMPACTION_BYTES: u64 = 1 << 30;
 
+/// The number of level 0 files at which they are compacted. It is twice the default, because with blob files, a flush
+/// writes only about a megabyte of keys.
+const LEVEL_0_FILES: u8 = 8;
+
 /// The engine used in production.
 pub struct RocksEngine {
     db: Arc<DB>,
@@ -89,6 +95,7 @@ pub struct RocksEngine {
     compactions_paused: AtomicBool,
     is_damaged: AtomicBool,
     reclaim: Reclaimer,
+    throttle: Throttle,
     cache: Cache,
     cache_bytes: usize,
 }
@@ -143,6 +150,11 @@ impl RocksEngine {
         // acks during writeback.
         let direct = create_private_dir(dir).is_ok() && hansard_os::files::supports_direct_io(dir);
         tuned.set_use_direct_io_for_flush_and_compaction(direct);
+        let throttle = Throttle::default();
+        // A filter would make every compaction read the values in blob files.
+        if !options.blob_files && has_files(dir, &["blob"]).is_ok_and(|found| !found) {
+            tuned.set_compaction_filter_factory(throttle.clone());
+        }
         let db = Arc::new(DB::open(&tuned, dir).map_err(failed)?);
         let (dir, reserve_bytes) = (dir.to_owned(), options.reserve_bytes);
         let reclaim = Reclaimer::new(Arc::clone(&db), dir.clone(), options.dead_bytes, reserve_bytes);
@@ -153,6 +165,7 @@ impl RocksEngine {
             compactions_paused: AtomicBool::new(options.is_damaged),
             is_damaged: AtomicBool::new(options.is_damaged),
             reclaim,
+            throttle,
             cache,
             cache_bytes: options.block_cache_bytes,
         })
@@ -169,7 +182,7 @@ impl RocksEngine {
         if dir.join("CURRENT").exists() {
             let reader = DB::open_for_read_only(&engine_options(options)?, dir, false).map_err(failed)?;
             check(&Reader(reader))?;
-        } else if has_data_files(dir).map_err(OpenError::io("listing state/"))? {
+        } else if has_files(dir, &["sst", "blob"]).map_err(OpenError::io("listing state/"))? {
             return Err(OpenError::damaged("CURRENT is missing, but data files exist", "state/"));
         } else {
             check(&EmptyView)?;
@@ -187,14 +200,14 @@ impl RocksEngine {
     }
 }
 
-fn has_data_files(dir: &Path) -> io::Result<bool> {
+fn has_files(dir: &Path, extensions: &[&str]) -> io::Result<bool> {
     let entries = match std::fs::read_dir(dir) {
         Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok(false),
         entries => entries?,
     };
     for entry in entries {
         let name = entry?.file_name();
-        if Path::new(&name).extension().is_some_and(|extension| extension == "sst" || extension == "blob") {
+        if Path::new(&name).extension().is_some_and(|extension| extensions.iter().any(|wanted| extension == *wanted)) {
             return Ok(true);
         }
     }
@@ -252,7 +265,8 @@ fn options_with_cache(from: &RocksOptions, cache: &Cache) -> Result<Options, Eng
     table.set_format_version(5);
     table.set_block_size(8 << 10);
 
-    let mut options = Options::default();
+    // With a compaction filter, the default is to rewrite every file monthly. RocksDB 7.8 has no setter for this.
+    let mut options = Options::default().get_options_from_string("periodic_compaction_seconds=0").map_err(failed)?;
     options.create_if_missing(true);
     options.set_paranoid_checks(true);
     options.set_disable_auto_compactions(from.is_damaged);
@@ -274,9 +288,7 @@ fn options_with_cache(from: &RocksOptions, cache: &Cache) -> Result<Options, Eng
     options.set_enable_blob_gc(true);
     options.set_blob_gc_age_cutoff(0.0);
     options.set_blob_gc_force_threshold(GARBAGE_FRACTION);
-    // With blob files, a flush writes only about a megabyte of keys to level 0, so allow twice the default number of
-    // files there before the next level is rewritten.
-    options.set_level_zero_file_num_compaction_trigger(8);
+    options.set_level_zero_file_num_compaction_trigger(LEVEL_0_FILES.into());
     options.set_level_compaction_dynamic_level_bytes(true);
     options.set_max_bytes_for_level_base(4 * from.write_buffer_bytes as u64);
     // An erasure rewrites whole files.
@@ -372,8 +384,17 @@ impl Engine for RocksEngine {
         self.reclaim.scrub(ranges, include_blobs)
     }
 
+    fn throttle_scrub(&self, period: Duration) {
+        self.throttle.limit(self.bytes().unwrap_or(u64::MAX), period);
+    }
+
     fn is_scrub_done(&self) -> Result<bool, EngineError> {
-        self.reclaim.is_scrub_done()
+        let is_done = self.reclaim.is_scrub_done()?;
+        // Automatic compactions wait for the scrub, and writes stall if they fall far behind.
+        if is_done || property(&self.db, "rocksdb.num-files-at-level0")? > LEVEL_0_FILES.into() {
+            self.throttle.lift();
+        }
+        Ok(is_done)
     }
 
     fn check_health(&self) -> Result<(), EngineError> {

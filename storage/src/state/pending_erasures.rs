@@ -6,6 +6,7 @@
 
 use std::collections::BTreeMap;
 use std::sync::MutexGuard;
+use std::time::Duration;
 
 use bytes::Bytes;
 use hansard_domain::{Key, Table};
@@ -48,21 +49,20 @@ impl PendingErasures {
             (first, last) = (first.min(start), last.max(end));
         }
         self.ranges.insert(first, last);
-        if self.ranges.len() > MAX_RANGES {
-            self.merge_closest();
-        }
     }
 
-    /// Merges the neighbours whose keys share the longest prefix, such as two ranges of one room. Ranges of different
-    /// tables stay apart.
+    /// Reduces the ranges to `MAX_RANGES`, by merging the neighbours whose keys share the longest prefix, such as those
+    /// of one room. Ranges of different tables stay apart.
     fn merge_closest(&mut self) {
+        let excess @ 1.. = self.ranges.len().saturating_sub(MAX_RANGES) else { return };
         let shared = |one: &[u8], other: &[u8]| one.iter().zip(other).take_while(|(a, b)| a == b).count();
-        let pairs = self.ranges.iter().zip(self.ranges.iter().skip(1));
-        let closest = pairs.map(|((first, end), (start, last))| (shared(end, start), first, start, last)).max();
-        if let Some((PREFIX.., first, start, last)) = closest {
-            let (first, start, last) = (first.clone(), start.clone(), last.clone());
-            self.ranges.remove(&start);
-            self.ranges.insert(first, last);
+        let gaps = self.ranges.values().zip(self.ranges.keys().skip(1));
+        let mut gaps: Vec<_> = gaps.map(|(end, start)| (shared(end, start), end, start)).collect();
+        gaps.retain(|(shared, ..)| *shared >= PREFIX);
+        gaps.sort_by_key(|(shared, ..)| *shared);
+        let closest = gaps.into_iter().rev().take(excess).map(|(_, end, start)| (end.clone(), start.clone()));
+        for (end, start) in closest.collect::<Vec<_>>() {
+            self.add(&end, &start);
         }
     }
 
@@ -155,6 +155,7 @@ impl Tables {
         }
         self.write_with_erasures(ops, |pending| {
             ranges.iter().for_each(|(first, last)| pending.add(first, last));
+            pending.merge_closest();
             pending.has_blobs |= has_blobs;
         })
     }
@@ -166,6 +167,10 @@ impl Tables {
     /// Returns where erased data may still be on the disk, or `None` if no scrub is needed.
     pub(crate) fn pending_erasures(&self) -> Option<PendingErasures> {
         self.lock_pending_erasures().clone()
+    }
+
+    pub(crate) fn throttle_scrub(&self, period: Duration) {
+        self.engine.throttle_scrub(period);
     }
 
     /// Flushes, starts the engine's scrub of the pending erasures, and returns them. Later erasures need another scrub.
@@ -282,7 +287,10 @@ mod tests {
         let key = |room: u8, seq: u16| [&b"\0\0\0\x01\x04"[..], &[room], &seq.to_be_bytes()].concat();
         let erased: Vec<_> = (0..20).flat_map(|seq| (0..48).map(move |room| key(2 * room, seq))).collect();
         let mut pending = PendingErasures::default();
-        erased.iter().for_each(|key| pending.add(key, key));
+        for batch in erased.chunks(100) {
+            batch.iter().for_each(|key| pending.add(key, key));
+            pending.merge_closest();
+        }
         let ranges = PendingErasures::decode(&pending.encode()).unwrap().ranges();
         let covers = |key: &Vec<u8>| ranges.iter().any(|(from, to)| from <= key && to > key);
         assert!(ranges.len() <= MAX_RANGES && erased.iter().all(covers));

@@ -90,6 +90,7 @@ impl ShardHost {
     ) -> Result<(), StoreError> {
         // If the previous scrub was slow, the deadline takes precedence over the readers.
         let purge_at = (Instant::now() + grace).min(since + within.mul_f64(2.0 * GRACE_SHARE));
+        self.seams.store.throttle_scrub(purge_at.saturating_duration_since(Instant::now()) / 2);
         let (scrub, mut is_late) = (blocking(|| self.seams.store.begin_scrub())?, false);
         while !blocking(|| self.seams.store.poll_scrub(&scrub))? {
             let kept = if Instant::now() < purge_at && self.damaged_log_reads() == purged_damage {
