@@ -50,6 +50,8 @@ pub struct ShardHandle {
     pub(crate) hook_marks: Arc<HookMarks>,
     /// Admits one call of an import at a time.
     pub(super) import_turns: Arc<Semaphore>,
+    /// Admits one erasure of expired messages at a time. The node's shards share it.
+    pub(super) expiry_turns: Arc<Semaphore>,
 }
 
 impl Deref for ShardHandle {
@@ -67,6 +69,7 @@ impl ShardHandle {
         store: Store,
         pacer: Arc<Pacer>,
         rules: Arc<Rules>,
+        expiry_turns: Arc<Semaphore>,
     ) -> ShardHandle {
         let replica = guard.replica.clone();
         let proposals = Proposals::start(&replica, seams.clone(), pacer, guard.clone());
@@ -87,6 +90,7 @@ impl ShardHandle {
             sampling_key,
             hook_marks: Arc::default(),
             import_turns: Arc::new(Semaphore::new(1)),
+            expiry_turns,
         }
     }
 

@@ -16,7 +16,7 @@ use std::time::Duration;
 use hansard_domain::ShardId;
 use hansard_domain::meta::MetaView;
 use hansard_storage::ShardStore;
-use tokio::sync::watch;
+use tokio::sync::{Semaphore, watch};
 use tokio::time::Instant;
 
 use self::seams::HostSeams;
@@ -45,6 +45,7 @@ pub struct ShardHost {
     pub(super) seams: HostSeams,
     /// Shared by the room shards. `meta` has its own pacer, so that it never waits for them.
     pacer: Arc<Pacer>,
+    expiry_turns: Arc<Semaphore>,
     transfers: Arc<Transfers>,
     readers: Arc<Readers>,
     timings: Arc<Timings>,
@@ -96,6 +97,7 @@ impl ShardHost {
         Ok(Arc::new(ShardHost {
             seams,
             pacer: Arc::default(),
+            expiry_turns: Arc::new(Semaphore::new(1)),
             transfers,
             readers: Readers::start(),
             timings: Arc::default(),
@@ -387,7 +389,7 @@ impl ShardHost {
             Hosted::Meta(MetaShard::start(guard, seams, view))
         } else {
             let (store, pacer, rules) = (self.seams.store.clone(), self.pacer.clone(), self.rules.clone());
-            let handle = ShardHandle::new(guard, seams, store, pacer, rules);
+            let handle = ShardHandle::new(guard, seams, store, pacer, rules, self.expiry_turns.clone());
             handle.start_jobs();
             Hosted::Rooms(handle)
         })

@@ -15,7 +15,7 @@ use hansard_domain::read::profile_emoji::ProfileEmoji;
 use hansard_domain::read::retention::{self, Due};
 use hansard_domain::{Action, Content, Outcome, RoomId, RuleId};
 use hansard_storage::ShardRows;
-use tokio::time::{Instant, sleep};
+use tokio::time::{Instant, sleep, timeout};
 
 use super::periods::{Retention, batch_time_us, max_expiry_delay_us};
 use crate::shard::handle::ShardHandle;
@@ -183,6 +183,8 @@ impl ShardHandle {
         if postpone {
             wake_us = wake_us.min(late_us);
         } else if !seqs.is_empty() {
+            // The wait is limited, so that a shard without a quorum does not stop the others.
+            let turn = timeout(MAX_PAUSE, self.expiry_turns.acquire()).await;
             // A network partition may have begun since the holds were read.
             if !self.holds_are_current() {
                 return None;
@@ -197,6 +199,7 @@ impl ShardHandle {
             let expire = Permitted { level, ..self.system_command(expire, &content, RuleId::RetentionEnds) };
             let started = Instant::now();
             let Ok(Outcome::Committed { .. }) = self.put_system(expire).await else { return None };
+            drop(turn);
             sleep((started.elapsed() * PAUSE_FACTOR).min(MAX_PAUSE)).await;
         }
         if is_unordered {
