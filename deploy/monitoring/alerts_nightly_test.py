@@ -291,6 +291,26 @@ def backups(company: Company) -> None:
     company.expect_silence("backups and drills succeed")
 
 
+def backup_gap(company: Company) -> None:
+    offices, node = company.offices, company.process["boston"]
+    company.ignored |= {"Restarts", "ShardLeaderChanges"}
+    company.start()
+    node.start(forget_within_s="10")
+    company.expect_silence("no fault")
+    command = ["backup", "create", "--store", f"{company.folder}/backups"]
+    backup = offices.add("backup", command, nodes=offices.seeds, **offices.certificate("worker"))
+    room = offices.create_room("talk")
+    for number in range(5):
+        offices.send(room, f"Text {number}")
+    backup.start()
+    assert backup.child.wait() == 0, backup.log.read_text()
+    offices.run("audit", "erase", room, "5", "--ground=GDPR 17")
+    wait("the log is purged", lambda: "removed erased data" in node.log.read_text(), node.log.read_text)
+    backup.start()
+    company.expect("a backup comes after the purge", "BackupGap")
+    company.expect_silence("there is no further gap")
+
+
 def webhooks(company: Company) -> None:
     offices, policy = company.offices, company.folder / "policy.toml"
     company.start()
@@ -409,7 +429,7 @@ def damage(company: Company) -> None:
 STEPS = {
     step.__name__: step
     for step in (
-        *(replicas, growth, redundancy, feed, neighbours, backups),
+        *(replicas, growth, redundancy, feed, neighbours, backups, backup_gap),
         *(webhooks, pushes, releases, clocks, disk, damage),
     )
 }

@@ -15,7 +15,7 @@ NIGHTLY = {
     *("FsyncSlow", "DiskStalled", "LogQueueLong", "ApplyBehind", "ReplicaStuck", "CheckpointsBehind", "DiskFillsUp"),
     *("NoBackupsForADay", "BackupMissing", "BackupDrillMissing", "UnitFailed", "WebhooksWaiting", "PushesFailing"),
     *("FeedHoles", "ReleasesMixed", "ClocksNotBelieved", "SignaturesOld", "LeaversHeld", "TooFewShards"),
-    *("RedundancyLow", "ShardsForming", "DiskDamaged", "DiskRepaired", "ErasureOverdue"),
+    *("RedundancyLow", "ShardsForming", "DiskDamaged", "DiskRepaired", "ErasureOverdue", "BackupGap"),
 }
 # Alerts that depend on the machine's disk, which other tests share.
 MACHINE_ALERTS = {"FsyncSlow", "DiskStalled", "DiskFillsUp"}

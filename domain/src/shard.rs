@@ -80,6 +80,11 @@ impl Shard {
         self.warm.head.level.max(FIRST)
     }
 
+    /// The number of rooms, members and users' newest requests in the cache.
+    pub fn cached_rows(&self) -> usize {
+        self.warm.cached_rows()
+    }
+
     /// The time of the newest entry, in microseconds UTC.
     pub fn last_us(&self) -> i64 {
         self.warm.head.last_us

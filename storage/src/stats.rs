@@ -62,6 +62,8 @@ stats! {
     failed_reads,
     /// Reads of the log that have found a damaged entry without ending the process.
     damaged_log_reads,
+    /// Log reads of a backup that no replica could serve. The node counts them.
+    backup_gaps,
     /// Bytes of keys and values read from the state, except by the verification.
     state_bytes_read,
 }

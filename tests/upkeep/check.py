@@ -36,6 +36,13 @@ def traffic_does_not_break_a_chain(cluster):
     assert shards_with_rows(cluster) == 0
 
 
+def metrics_show_each_cache(cluster):
+    before = cluster.metric("shard_caches_bytes")
+    cluster.preload(100, 100)
+    assert cluster.metric("shard_caches_bytes") >= before + 100 * 200
+    assert all(cluster.metric(f"{cache}_bytes") > 0 for cache in ("block_cache", "write_buffer", "log_cache"))
+
+
 def scrub_leaves_time_for_a_backup(cluster):
     room = cluster.room()
     cluster.backup("create")
@@ -61,8 +68,10 @@ def gap_in_one_log_copies_only_that_shard_again(cluster):
         return idle and shards_with_rows(cluster)
 
     cluster.backup("create")
+    assert cluster.metric("backup_gaps") == 0
     # In its first seconds, a cluster writes to every shard.
     wait("a backup that continues the idle shards", is_gap_in_some_shards_only, 60)
+    assert cluster.metric("backup_gaps") > 0
     in_gap = datetime.datetime.fromisoformat(cluster.newest_manifest()["until"]) - datetime.timedelta(seconds=1)
     cluster.send(room, "later")
     cluster.backup("create")
@@ -171,6 +180,7 @@ SCENARIOS = {
     **damage.SCENARIOS,
     jobs_do_not_read_the_history: {},
     traffic_does_not_break_a_chain: {},
+    metrics_show_each_cache: {},
     scrub_leaves_time_for_a_backup: {"forget_within_s": 120},
     gap_in_one_log_copies_only_that_shard_again: {"shards": 3, "forget_within_s": 10},
     attachments_are_copied_verified_restored_and_erased: {},

@@ -121,6 +121,10 @@ impl WarmState {
             scratch: Vec::new(),
         }
     }
+
+    pub(crate) fn cached_rows(&self) -> usize {
+        self.rooms.len() + self.members.len() + self.owner_cache.len()
+    }
 }
 
 /// The batches that are being applied and are not yet committed.

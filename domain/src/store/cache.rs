@@ -30,6 +30,10 @@ impl<K: Hash + Eq + Copy, V> Cache<K, V> {
         Self { indexes: HashMap::default(), entries: Vec::new(), capacity, now: 0, last: None }
     }
 
+    pub(crate) fn len(&self) -> usize {
+        self.entries.len()
+    }
+
     /// Looks up a key, and marks it as recently used.
     pub(crate) fn find(&mut self, key: &K) -> Option<CacheIndex> {
         if let Some((last, index)) = &self.last

@@ -72,6 +72,7 @@ impl Collector for NodeState {
             ("node_state_written_bytes", "Bytes written to the state engine", store.state_bytes_written),
             ("node_state_read_bytes", "Bytes of rows read from the state engine", store.state_bytes_read),
             ("node_log_damaged_reads", "Reads that found a damaged log entry", store.damaged_log_reads),
+            ("node_backup_gaps", "Log reads of a backup that no replica could serve", store.backup_gaps),
             ("node_verified_bytes", "Stored bytes verified in the background", store.verified_bytes),
             ("node_state_flushes", "State engine flushes", store.flushes),
             ("node_snapshot_sent_bytes", "Snapshot bytes sent to other nodes", transfers.sent_bytes()),
@@ -115,6 +116,7 @@ impl Collector for NodeState {
             ("node_block_cache_bytes", "Memory used by the read cache", memory.block_cache as i64),
             ("node_write_buffer_bytes", "Memory used by the write buffers", memory.write_buffers as i64),
             ("node_log_cache_bytes", "Memory used by cached log entries", store.tail_cache_bytes as i64),
+            ("node_shard_caches_bytes", "Estimated memory used by all shard caches", shards::cache_bytes(&node) as i64),
             ("node_state_bytes", "State size on disk in bytes, excluding the log", state_bytes as i64),
             (
                 "node_accepting",

@@ -1,5 +1,6 @@
 //! Metrics with one sample for each hosted shard.
 
+use std::sync::atomic::Ordering;
 use std::{collections::BTreeMap, fmt};
 
 use hansard_domain::{ShardId, office, read};
@@ -13,6 +14,10 @@ use crate::{
     shard::{Replica, name_of},
     state::Node,
 };
+
+pub(super) fn cache_bytes(node: &Node) -> usize {
+    node.member.replicas().map(|replica| replica.progress().cache_bytes.load(Ordering::Relaxed)).sum()
+}
 
 pub(super) fn led_count(node: &Node) -> usize {
     node.member.replicas().filter(Replica::is_leader).count()

@@ -106,6 +106,14 @@ impl Machine {
         }
     }
 
+    /// Estimates the memory that the cached rows use.
+    pub fn cache_bytes(&self) -> usize {
+        match self {
+            Machine::Rooms(shard) => shard.cached_rows() * CACHED_ROW_BYTES,
+            Machine::Meta(..) => 0,
+        }
+    }
+
     /// The feature level in force after the last apply.
     pub fn level(&self) -> u64 {
         match self {

@@ -1,5 +1,6 @@
 //! How far a replica has applied, published by the apply task.
 
+use std::sync::atomic::AtomicUsize;
 use std::sync::{Arc, Mutex};
 
 use hansard_domain::tree::Frontier;
@@ -17,6 +18,8 @@ pub struct Progress {
     /// The baseline for `entry_bytes`: the audit log's size and the row bytes written when this node began to apply.
     baseline: Mutex<(u64, u64)>,
     timings: Arc<Timings>,
+    /// The estimated memory use of the shard's cache.
+    pub cache_bytes: AtomicUsize,
 }
 
 impl Default for Progress {
@@ -27,8 +30,8 @@ impl Default for Progress {
 
 impl Progress {
     pub fn new(timings: Arc<Timings>) -> Self {
-        let (record, baseline) = Default::default();
-        Self { applied: watch::Sender::new((0, 0)), record, baseline, timings }
+        let (record, baseline, cache_bytes) = Default::default();
+        Self { applied: watch::Sender::new((0, 0)), record, baseline, timings, cache_bytes }
     }
 
     pub fn timings(&self) -> &Arc<Timings> {

@@ -3,6 +3,7 @@
 
 use std::io;
 use std::sync::Arc;
+use std::sync::atomic::Ordering;
 use std::time::Instant;
 
 use bytes::Bytes;
@@ -170,12 +171,14 @@ impl StateMachine {
         }
         let list_changes: Vec<ListChange> = effects.changes.iter().filter_map(ListChange::from_row).collect();
         let mark = AppliedMark { term, index, membership: self.membership_bytes.clone() };
-        self.rows.commit_erasing(effects.changes, mark, &effects.erased).map_err(io::Error::other)?;
+        let write = || self.rows.commit_erasing(effects.changes, mark, &effects.erased);
+        if erases { blocking(write) } else { write() }.map_err(io::Error::other)?;
         self.applied = Some(last);
         if had_batches {
             self.machine.committed();
         }
         self.progress.advance(term, index, self.machine.record());
+        self.progress.cache_bytes.store(self.machine.cache_bytes(), Ordering::Relaxed);
         self.progress.timings().applies.observe(started.elapsed());
         failpoint::pass(Point::Applied);
         let mut outcomes = effects.outcomes.into_iter();

@@ -1,5 +1,6 @@
 //! Implements `BackupService`, which streams the data for backups.
 
+use std::sync::atomic::Ordering;
 use std::{pin::Pin, sync::Arc, time::Duration};
 
 use futures_util::{Stream, stream};
@@ -201,7 +202,7 @@ impl BackupService for Backup {
         self.admit(&request)?;
         let shard = shard_id(&request.get_ref().shard)?;
         residency::admit_reader(request.extensions(), &self.node, shard)?;
-        let wire::ReadLogRequest { after, to, .. } = request.into_inner();
+        let wire::ReadLogRequest { after, to, last_attempt, .. } = request.into_inner();
         let replica = replicas::serving(&self.node, shard)?;
         let mut applied = replica.progress().applied();
         let reached = tokio::time::timeout(CATCH_UP_TIMEOUT, applied.wait_for(|(_, index)| *index >= to)).await;
@@ -209,8 +210,9 @@ impl BackupService for Backup {
             return Err(Status::unavailable("this node's replica has not reached the requested index"));
         };
         let end = if to == 0 { newest } else { to };
+        let node = self.node.clone();
         Ok(Response::new(Box::pin(stream::try_unfold(after + 1, move |next| {
-            let replica = replica.clone();
+            let (replica, node) = (replica.clone(), node.clone());
             async move {
                 if next > end {
                     return Ok(None);
@@ -218,6 +220,7 @@ impl BackupService for Backup {
                 let page = blocking(|| replica.store().log().for_reader().read(next, end + 1, LOG_PAGE_BYTES));
                 let page = page.map_err(|error| Status::unavailable(error.to_string()))?;
                 if page.first().is_none_or(|first| first.index != next) {
+                    node.member.store.stats().backup_gaps.fetch_add(last_attempt.into(), Ordering::Relaxed);
                     return Err(Status::out_of_range(format!("entry {next} has been purged from the log")));
                 }
                 let after = next + page.len() as u64;

@@ -13417,6 +13417,10 @@ pub struct ReadLogRequest {
     /// The end index, inclusive; 0 for the newest entry.
     #[prost(uint64, tag = "3")]
     pub to: u64,
+    /// Whether the caller asks no further replica if this one has purged the entries. The node then reports a gap in the
+    /// backup chain.
+    #[prost(bool, tag = "4")]
+    pub last_attempt: bool,
 }
 impl ::prost::Name for ReadLogRequest {
     const NAME: &'static str = "ReadLogRequest";

@@ -368,7 +368,7 @@ impl ShardLog {
         loop {
             let error = match self.next_once().await {
                 // Each replica purges its own log, and a new one has no old entries.
-                Err(error @ RecordError::Purged { .. }) if self.failures + 1 < REPLICAS => error,
+                Err(error @ RecordError::Purged { .. }) if !self.is_last_attempt() => error,
                 Err(error @ RecordError::Unreachable { .. }) if self.failures < MAX_RETRIES => error,
                 done => return done,
             };
@@ -376,6 +376,10 @@ impl ShardLog {
             (self.pages, self.failures) = (None, self.failures + 1);
             tokio::time::sleep(RETRY_DELAY).await;
         }
+    }
+
+    fn is_last_attempt(&self) -> bool {
+        self.failures + 1 >= REPLICAS
     }
 
     async fn next_once(&mut self) -> Result<Option<Vec<Bytes>>, RecordError> {
@@ -387,7 +391,12 @@ impl ShardLog {
             Some(pages) => pages,
             None => {
                 let address = self.record.reader(self.shard, self.failures).await?;
-                let request = wire::ReadLogRequest { shard: bytes(self.shard), after: self.after, to: self.to };
+                let request = wire::ReadLogRequest {
+                    shard: bytes(self.shard),
+                    after: self.after,
+                    to: self.to,
+                    last_attempt: self.is_last_attempt(),
+                };
                 let mut client = self.record.backup_client(&address)?;
                 let opened = tokio::time::timeout(IDLE_TIMEOUT, client.read_log(request)).await;
                 let opened = opened.map_err(|_| timeout_error(&address))?.map_err(|status| purged(&address, status))?;

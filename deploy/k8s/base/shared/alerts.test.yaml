@@ -149,6 +149,14 @@ tests:
           - {labels: '{alertname="HansardDiskDamaged"}', value: 1}
           - {labels: '{alertname="HansardDiskRepaired"}', value: 2}
           - {labels: '{alertname="HansardErasureOverdue"}', value: 1}
+  # A backup finds a gap.
+  - interval: 1m
+    input_series:
+      - {series: 'hansard_node_backup_gaps_total{instance="n0"}', values: '0x4 2x400'}
+    promql_expr_test:
+      - {expr: &gap 'count(ALERTS{alertname="HansardBackupGap"})', eval_time: 4m, exp_samples: []}
+      - {expr: *gap, eval_time: 5m, exp_samples: [{labels: '{}', value: 1}]}
+      - {expr: *gap, eval_time: 370m, exp_samples: []}
   # Crash loops under systemd and in a container, and one of an unrelated process.
   - interval: 1m
     input_series:

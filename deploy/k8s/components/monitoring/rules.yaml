@@ -378,6 +378,13 @@ spec:
             runbook_url: https://docs.example.com/hansard/runbook/HansardBackupsStopped.md
             summary: No backup{{ with $labels.worker }} of schedule {{ . }}{{ end }} has succeeded for {{ $value | humanizeDuration }}.
             description: A disaster would lose all messages since the last backup. Read the backup worker's or Job's log.
+        - alert: HansardBackupGap
+          expr: sum by (cluster) (increase(hansard_node_backup_gaps_total[6h])) > 0
+          labels: {severity: ticket}
+          annotations:
+            runbook_url: https://docs.example.com/hansard/runbook/HansardBackupGap.md
+            summary: A backup chain has a gap, so whole shards are copied again.
+            description: The nodes purged their logs before a backup read them. Back up more often, or raise log_bytes.
         - alert: HansardBackupDrillMissing
           expr: >-
             time() - (max by (cluster, namespace) (kube_cronjob_status_last_successful_time{cronjob="hansard-backup-drill"})
