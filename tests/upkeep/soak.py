@@ -30,6 +30,8 @@ MAX_BYTES_PER_MESSAGE = 2_000
 # The size of the state includes every write since the last flush.
 UNFLUSHED_BYTES = 32 * MB
 CACHES = "hansard_node_block_cache_bytes + hansard_node_write_buffer_bytes + hansard_node_log_cache_bytes"
+# The load generator, three nodes, the router, all workers and Prometheus share the machine.
+USERS_PER_CORE = 1_000
 RESTARTED = "node2"
 
 
@@ -226,7 +228,7 @@ def main():
     parser.add_argument("hansard", type=pathlib.Path)
     parser.add_argument("prometheus")
     parser.add_argument("--messages", type=int, default=10_000_000)
-    parser.add_argument("--users", type=int, default=10_000)
+    parser.add_argument("--users", type=int, default=min(10_000, USERS_PER_CORE * len(os.sched_getaffinity(0))))
     parser.add_argument("--minutes", type=int, default=45)
     parser.add_argument("--data", type=pathlib.Path, help="use up this output of history.py, and keep the logs there")
     options = parser.parse_args()
