@@ -13,6 +13,8 @@ use hansard_runtime::net::{Role, TcpTransport, TlsPaths};
 use rcgen::{CertificateParams, DnType, Issuer, KeyPair};
 use serde_json::Value;
 
+use crate::backup_parts::backup;
+use crate::evidence::{output_text, succeeds};
 use crate::failover::{approve_open_request, json, run};
 use crate::harness::{BANGALORE, BOSTON, Cluster, DENVER, TEST_TIMEOUT, eventually, files_with};
 use crate::traffic::client;
@@ -120,6 +122,7 @@ async fn files_stay_in_the_site_store(cluster: &Cluster, Confined { room, .. }: 
         ["files-boston", "files-denver", "files-bangalore", "files"].map(has_files),
         [true, false, false, false]
     );
+    only_backups_inside_have_the_file(cluster, folder.path());
 
     cluster.run("alice", BOSTON, &["audit", "erase", room, &seq, "--ground", "GDPR 17"]);
     eventually("the erased file is deleted", || !has_files("files-boston")).await;
@@ -133,6 +136,34 @@ async fn files_stay_in_the_site_store(cluster: &Cluster, Confined { room, .. }: 
         let refused = carol.send_draft(target, &Draft::new("wrong store").attaching(upload)).await.unwrap_err();
         assert_eq!(refused.reason(), Some("ROOM_CONFINED"), "{refused}");
     }
+}
+
+/// Both workers get all file stores, so only their certificates decide what they copy.
+fn only_backups_inside_have_the_file(cluster: &Cluster, folder: &Path) {
+    let stores = |root: &Path| {
+        let root = root.display();
+        [format!("--files={root}/files"), format!("--site-files=boston={root}/files-boston")]
+    };
+    for site in ["denver", "bangalore"] {
+        let mut create = backup(&["create"], &[&folder.join(site)]);
+        create
+            .arg("--config")
+            .arg(cluster.data().join(format!("dev/worker-{site}.toml")))
+            .args(stores(&cluster.data()));
+        succeeds(create);
+    }
+    let restore = |data: &str, stores: &[String]| {
+        let options = ["restore", "--name=node1", "--site=denver", "--by=Ann", "--by=Ben"];
+        let mut restore = backup(&options, &[&folder.join("denver")]);
+        restore.arg("--data").arg(folder.join(data)).args(stores);
+        restore
+    };
+    let refused = restore("refused", &stores(folder)[..1]).output().unwrap();
+    assert!(!refused.status.success() && output_text(&refused).contains("--site-files"), "{refused:?}");
+    succeeds(restore("restored", &stores(folder)));
+    let has_files = |store: &str| !files_under(&folder.join(store).join("files")).is_empty();
+    assert_eq!(["denver/attachments", "files-boston"].map(has_files), [true; 2]);
+    assert_eq!(["bangalore/attachments", "files"].map(has_files), [false; 2]);
 }
 
 async fn only_workers_inside_read_content(cluster: &Cluster, Confined { shard, .. }: &Confined) {
