@@ -119,13 +119,21 @@ async fn find(identity: &Identity, id: &str) -> Result<Option<Holder>, Status> {
         return Holder::read(&view).map(Some);
     }
     let Some(holder) = identity.accounts().known(identity.auth.issuer(), id).await? else { return Ok(None) };
-    // A freely chosen id could collide with the id of an invited user, a bot, or the directory's own account.
-    let known = &holder.account.attributes;
-    if known.has(Attribute::UserName) || known.has(Attribute::Bot) || known.has(Attribute::ExternalId) {
+    if is_another_account(&holder.account.attributes, id) {
         let text = "this LDAP user's id already belongs to another account: check ldap_id";
         return Err(status::new(Code::FailedPrecondition, Refusal::NameTaken.reason(), text));
     }
     Ok(Some(holder))
+}
+
+/// Returns whether an account with the subject `id` is not that directory user's. A freely chosen id could collide with
+/// the id of an invited user, a bot, or the directory's own account.
+fn is_another_account(known: &Attributes, id: &str) -> bool {
+    if known.has(Attribute::ExternalId) {
+        // A concurrent sync or sign-in may have created the account since the lookup by external id.
+        return known.text(Attribute::ExternalId) != id;
+    }
+    known.has(Attribute::UserName) || known.has(Attribute::Bot)
 }
 
 /// The changes that bring the stored attributes in line with the LDAP entry.
@@ -197,6 +205,14 @@ mod tests {
         assert!(changes(&ann(), "ann", &moved, true, 0).is_empty());
         let diff = changes(&Person { title: "Boss".to_owned(), ..ann() }, "ann", &known, true, 0);
         assert_eq!(diff, Attributes::default().with(Attribute::Title, "Boss"));
+    }
+
+    #[test]
+    fn account_that_a_concurrent_sync_created_is_not_a_collision() {
+        let synced = changes(&ann(), "ann", &Attributes::default(), true, 0);
+        assert!(!is_another_account(&synced, "1"));
+        assert!(is_another_account(&synced, "2"));
+        assert!(is_another_account(&Attributes::default().with(Attribute::UserName, "guest"), "1"));
     }
 
     // Promise directory-is-synced.
