@@ -41,7 +41,9 @@ pub(crate) fn advice(error: &anyhow::Error) -> Option<&'static str> {
             "this router cannot reach the majority of `meta`: use another office's router or, if that majority is \
              destroyed, `hansard recover`"
         }
-        ClientError::Unreachable(_) => "check --router (or HANSARD_ROUTER), and that the router is running",
+        ClientError::Unreachable(_) => {
+            "check that the router is running, and that --router (or HANSARD_ROUTER) names its gRPC port, not its web port"
+        }
         ClientError::Unknown { request_id: Some(_), detail } if detail.reason == reason::OFFICE_ALONE => {
             "retry with --request-id and this id when the WAN link is restored, or continue \
              in a local room with `hansard room branch ROOM`"
@@ -114,6 +116,7 @@ mod tests {
         assert!(advice(&refused("STORAGE_FULL")).unwrap().contains("contact an operator"));
         assert!(advice(&refused("OFFICE_ALONE").context(Deactivation)).unwrap().contains("operator cut"));
         assert!(advice(&refused("OFFICE_ALONE").context(Failover)).unwrap().contains("hansard recover"));
+        assert!(advice(&ClientError::Unreachable("h2 protocol error".into()).into()).unwrap().contains("gRPC port"));
         assert!(advice(&refused("SOMETHING_NEW")).is_none());
         let unknown = |request_id| ClientError::Unknown { detail: Box::default(), request_id };
         assert!(advice(&unknown(Some("ab".into())).into()).unwrap().contains("--request-id"));
