@@ -54,12 +54,27 @@ impl World {
         self.run_as(self.last_request, actor, rule, action)
     }
 
-    pub(super) fn run_as(&mut self, request: u64, actor: PersonId, rule: u16, action: MetaAction) -> MetaOutcome {
+    /// Lengthens the history by repeating an action. It skips the checks of [`Self::run_as`], which copy all rows.
+    pub(super) fn repeat(&mut self, times: usize, actor: PersonId, rule: RuleId, action: &MetaAction) {
+        for _ in 0..times {
+            self.last_request += 1;
+            let commands = vec![self.command(self.last_request, actor, rule.number(), action.clone())];
+            let Ok(applied) = self.meta.apply(&self.rows, &[&MetaBatch { commands }]);
+            assert!(!matches!(applied.outcomes[0], MetaOutcome::Refused(_)), "{:?}", applied.outcomes[0]);
+            self.rows.commit(&applied.changes);
+        }
+    }
+
+    fn command(&self, request: u64, actor: PersonId, rule: u16, action: MetaAction) -> MetaCommand {
         let mut id = [0; 16];
         id[8..].copy_from_slice(&request.to_be_bytes());
         let request = RequestId::from_bytes(id);
         let (stamp_us, level) = (self.now_us, self.level);
-        let command = MetaCommand { request, actor, stamp_us, level, rule, salt: Salt([9; 32]), action };
+        MetaCommand { request, actor, stamp_us, level, rule, salt: Salt([9; 32]), action }
+    }
+
+    pub(super) fn run_as(&mut self, request: u64, actor: PersonId, rule: u16, action: MetaAction) -> MetaOutcome {
+        let command = self.command(request, actor, rule, action);
         assert_eq!(MetaCommand::decode(&command.encode()).as_ref(), Ok(&command));
         let (before, view_before) = (self.rows.clone(), self.meta.view().clone());
         let Ok(applied) = self.meta.apply(&self.rows, &[&MetaBatch { commands: vec![command] }]);

@@ -102,10 +102,13 @@ fn token_cannot_occupy_the_id_of_another_credential() {
 #[test]
 fn index_command_completes_the_search_for_former_groups() {
     let mut world = two_operators();
-    for _ in 0..3_000 {
-        let changes = Attributes::default().with(Attribute::Office, "Denver");
-        world.ok(ANN, OWN, AccountAction::ChangeAccount { person: ANN, revision: 0, changes });
-    }
+    let changes = Attributes::default().with(Attribute::Office, "Denver");
+    world.repeat(
+        3_000,
+        ANN,
+        OWN,
+        &MetaAction::Account(AccountAction::ChangeAccount { person: ANN, revision: 0, changes }),
+    );
     world.run(PersonId::SYSTEM, 0, MetaAction::Policy(PolicyAction::IndexContacts));
     let mut world = upgrade(world);
     assert!(former::is_backfill_pending(&world.rows).unwrap());
