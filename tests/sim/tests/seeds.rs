@@ -1,4 +1,4 @@
-//! Fixed seeds. `tests/suites.toml` says which run in which make target, and which run nightly.
+//! Fixed seeds. `tests/suites.toml` says which run in which make target.
 
 use std::collections::BTreeSet;
 use std::process::{Command, Stdio};
