@@ -129,6 +129,24 @@ mod tests {
         command().debug_assert();
     }
 
+    /// clap checks this only with debug assertions, which the local build lacks.
+    #[test]
+    fn no_command_defines_an_argument_twice() {
+        fn check(command: &clap::Command) {
+            let mut seen = std::collections::BTreeSet::new();
+            for argument in command.get_arguments() {
+                let flags = argument.get_long().into_iter().chain(argument.get_all_aliases().unwrap_or_default());
+                for name in flags.map(|flag| format!("--{flag}")).chain([argument.get_id().to_string()]) {
+                    assert!(seen.insert(name.clone()), "{} has {name} twice", command.get_name());
+                }
+            }
+            command.get_subcommands().for_each(check);
+        }
+        let mut root = command();
+        root.build();
+        check(&root);
+    }
+
     #[test]
     fn old_names_parse_like_the_new_ones_and_are_hidden() {
         for (parent, new, old, rest) in [

@@ -194,7 +194,10 @@ impl<T: Table> FromArgMatches for Flags<T> {
 
 impl<T: Table> Args for Flags<T> {
     fn augment_args(command: Command) -> Command {
-        command.args(T::SETTINGS.iter().filter_map(|setting| setting.argument(T::new_name(setting))))
+        // A command can define a setting's flag itself, to give it another help text.
+        let is_new = |setting: &&Setting| command.get_arguments().all(|argument| argument.get_id() != setting.key.name);
+        let settings: Vec<_> = T::SETTINGS.iter().filter(is_new).collect();
+        command.args(settings.into_iter().filter_map(|setting| setting.argument(T::new_name(setting))))
     }
 
     fn augment_args_for_update(command: Command) -> Command {
