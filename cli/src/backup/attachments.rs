@@ -14,9 +14,11 @@ use hansard_objects::{Credentials, Location, Objects};
 use hansard_record::Record;
 use tokio::time::timeout;
 
+use super::catalog::Catalog;
 use super::layout;
 use super::manifest::{CopiedFiles, Manifest};
 use super::pack::Throttle;
+use crate::exit::Failure;
 
 const FOLDER: &str = "attachments";
 /// How long a scheduled backup copies one shard's files.
@@ -28,13 +30,27 @@ pub(crate) struct FileStoreArgs {
     #[arg(long, value_name = "PLACE")]
     files: Option<String>,
     /// With --files: the stores for the files of confined shards, as in the routers' setting `site_files`.
-    #[arg(long, value_delimiter = ',', value_name = "SITE=PLACE,...", requires = "files")]
+    #[arg(long, value_delimiter = ',', value_name = "SITE=PLACE,...")]
     site_files: Vec<String>,
 }
 
 impl FileStoreArgs {
+    /// Opens the stores that a restore fills. Both flags are also node settings, which a script may pass to any restore.
+    /// They are therefore ignored if there are no attachments to restore.
+    pub(super) async fn create_for_restore(&self, catalog: &Catalog) -> Result<Option<Stores>> {
+        if self.files.is_some() {
+            for repository in &catalog.repositories {
+                if existing_copy(&repository.store).await?.is_some() {
+                    return self.create();
+                }
+            }
+            eprintln!("warning: the backup has no attachments; take them from another copy of the file store");
+        }
+        Ok(None)
+    }
+
     /// Opens the stores, and creates the directories that are missing.
-    pub(super) fn create(&self) -> Result<Option<Stores>> {
+    fn create(&self) -> Result<Option<Stores>> {
         self.files
             .as_deref()
             .map(|files| Stores::open(files, &self.site_files))
@@ -44,6 +60,9 @@ impl FileStoreArgs {
 
     /// Opens the stores. Each must exist, because a mistyped directory would look like a store without files.
     pub(super) fn open(&self) -> Result<Option<Stores>> {
+        if self.files.is_none() && !self.site_files.is_empty() {
+            return Err(Failure::usage("--site-files needs --files; pass the routers' main file store too").into());
+        }
         let site_places = self.site_files.iter().filter_map(|item| Some(item.split_once('=')?.1));
         for place in site_places.chain(self.files.as_deref()) {
             if matches!(place.parse(), Ok(Location::Directory(path)) if !path.is_dir()) {

@@ -248,7 +248,6 @@ async fn create(args: CreateArgs) -> Result<Exit> {
 async fn restore(args: RestoreArgs) -> Result<Exit> {
     let by = args.by.names()?;
     let config = args.node.config()?;
-    let files = args.files.create()?;
     let file = args.plan.as_deref().map(PlanFile::read).transpose()?;
     if file.as_ref().is_some_and(|file| file.recovers.is_some()) {
         return Err(crate::exit::Failure::usage("this is the plan of a recovery; use `hansard recover --plan`").into());
@@ -256,6 +255,7 @@ async fn restore(args: RestoreArgs) -> Result<Exit> {
     let plan = file.as_ref().map(PlanFile::plan).transpose()?;
     let given_up = plan.as_ref().map_or_else(|| args.lost.given_up(), |plan| plan.given_up.clone());
     let catalog = Catalog::open(&args.point.places.store).await?;
+    let files = args.files.create_for_restore(&catalog).await?;
     let mut point = match &file {
         // A node may lack the stores of other nodes' shards. Its own are checked once `meta` is restored.
         Some(file) => catalog.find(Some(&file.backup), None, &|_| false).await?.at(file.moment_us),

@@ -287,6 +287,9 @@ async fn point_in_time_restore_works_and_damaged_backups_are_refused() {
     }
     std::fs::write(manifest, original).unwrap();
     restore(&store, &empty, &[]).expect("a failed restore does not block the next");
+    for (node, setting) in [("a", "--files=/dev/null/files"), ("b", "--site-files=paris=/dev/null/files")] {
+        restore(&store, &folders.path().join(node), &[setting]).expect("the backup needs no file store");
+    }
     let (code, why) =
         run(hansard().args(["backup", "restore", "--by", "Ann", "--by", "Ann", "--store"]).arg(&store)).unwrap_err();
     assert!(code == 2 && why.contains("two different operators"), "{why}");
