@@ -101,7 +101,8 @@ impl ConnectArgs {
         config.connect_deadline = Duration::from_secs(30);
         config.absent_deadline = Some(ROUTER_ABSENT_TIMEOUT);
         let awaited = format!(
-            "a session at {}: the routers are not responding to gRPC there, or cannot reach the cluster",
+            "a session at {}: the routers are not responding, or cannot reach the cluster; check that --router \
+             names a gRPC port, such as 7500",
             config.routers.join(", ")
         );
         let client = waiting_for(&awaited, Client::connect(config)).await?;
