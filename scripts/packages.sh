@@ -5,7 +5,7 @@
 #
 # The package and the image's content run on a minimal Debian, each as its own user. INSTALL=1 also tests `cargo
 # install` from git. Each test starts three nodes and a router, sends a message, reads it back,
-# and fetches the web client.
+# and fetches the web client. DEV_FLAGS has more flags for `hansard dev`.
 set -euo pipefail
 
 program=$1
@@ -35,7 +35,8 @@ bare_debian() {
     for device in /dev/null /dev/urandom; do touch "$root$device" && mount --bind $device "$root$device"; done
 }
 in_root() {
-    chroot "$root" /usr/bin/env -i PATH=/usr/sbin:/usr/bin:/sbin:/bin HOME=/tmp ${QEMU_CPU:+"QEMU_CPU=$QEMU_CPU"} DEBIAN_FRONTEND=noninteractive "$@"
+    chroot "$root" /usr/bin/env -i PATH=/usr/sbin:/usr/bin:/sbin:/bin HOME=/tmp ${QEMU_CPU:+"QEMU_CPU=$QEMU_CPU"} \
+        DEV_FLAGS="${DEV_FLAGS:-}" DEBIAN_FRONTEND=noninteractive "$@"
 }
 
 # The smoke test. Run it in an empty folder: try.sh PROGRAM [ARGUMENT...].
@@ -45,9 +46,9 @@ hansard=$1
 shift
 [ $# != 0 ] || set -- dev --routers 1
 mkfifo parent
-"$hansard" "$@" --ready-file ready.json --exit-with-parent <parent >dev.log 2>&1 &
+"$hansard" "$@" ${DEV_FLAGS:-} --ready-file ready.json --exit-with-parent <parent >dev.log 2>&1 &
 exec 3>parent
-for _ in $(seq 900); do [ -f ready.json ] && break; sleep 0.2; done
+for _ in $(seq 180); do [ -f ready.json ] && break; sleep 1; done
 [ -f ready.json ] || { cat dev.log; exit 1; }
 eval "$("$hansard" dev env alice --data data)"
 "$hansard" room create packaged >/dev/null

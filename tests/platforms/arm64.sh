@@ -32,4 +32,5 @@ program=$CARGO_TARGET_DIR/aarch64-unknown-linux-gnu/debug/hansard
 export QEMU_LD_PREFIX=$root QEMU_CPU=neoverse-n1
 # The emulated, unoptimised binary would take minutes to read log segments of the full size.
 TEST_SHORT_SEGMENTS=1 "$emulated" tests/platforms/same_data.py "$native" "$program"
-"$emulated" scripts/packages.sh "$program" "$CARGO_TARGET_DIR/packages"
+# It is also too slow for the heartbeats of three nodes on a busy machine.
+DEV_FLAGS="--nodes=1 --shards=1" "$emulated" scripts/packages.sh "$program" "$CARGO_TARGET_DIR/packages"
