@@ -2,7 +2,7 @@
 # Runs cargo for the local build, which `make up`, the tests and the lints share:
 #
 #   scripts/cargo.sh build --bin hansard
-#   scripts/cargo.sh test --test system backup::
+#   scripts/cargo.sh test --test binary --test system backup::
 #
 # It always selects the whole workspace, because `-p` changes the features of dependencies and so recompiles them.
 set -euo pipefail

@@ -167,7 +167,7 @@ class Nightly(RunnerCase):
 class Table(unittest.TestCase):
     def test_safety_verdict_is_protected_in_every_suite(self):
         for suite in table.load()[1]:
-            self.assertIn("cli/system::failover::", suite.never_retry)
+            self.assertIn("tests/system/system::failover::", suite.never_retry)
 
     def test_protected_browser_tests_exist(self):
         sources = "".join(path.read_text() for path in (table.ROOT / "web/test").rglob("*.ts"))
@@ -181,6 +181,11 @@ class Table(unittest.TestCase):
         words = set(rust.build_command(quick, rows).split())
         self.assertLessEqual({"--lib", "hansard", "golden", "seeds", "system"}, words)
         self.assertFalse(words & {"abuse", "cluster", "scanners", "hansard-chaos", "hansard-fuzz"})
+
+    def test_system_tests_are_built_with_the_binary(self):
+        for program in ("system", "abuse"):
+            selected = [table.Suite("selected", tests=[f"tests/system/{program}::"])]
+            self.assertIn("--test binary", rust.build_command(selected, selected))
 
     def test_every_rust_test_has_a_suite(self):
         self.assertIn("", [prefix for suite in table.load()[1] for prefix in suite.tests])

@@ -4,7 +4,7 @@ set -euo pipefail
 cd "$(dirname "$0")/.."
 
 # Turns a path into the prefix of its test names: domain/src/a/b.rs into domain/unit::a::b::, and
-# cli/tests/system/c.rs into cli/system::c::.
+# tests/system/tests/system/c.rs into tests/system/system::c::.
 prefixes=$(git grep -lE "$1" -- '*.rs' "${@:2}" | sed -E '
     s,(/(mod|main|lib))?\.rs$,/,
     s,/src/,/unit::,

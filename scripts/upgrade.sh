@@ -12,4 +12,4 @@ if [ "${program%.zst}" != "$program" ]; then
     chmod +x "$unpacked/hansard"
     program=$unpacked/hansard
 fi
-RELEASED_HANSARD=$(realpath "$program") scripts/suites.py only cli/system::releases::
+RELEASED_HANSARD=$(realpath "$program") scripts/suites.py only tests/system/system::releases::

@@ -1,7 +1,8 @@
 """Finds the Rust test programs, and assigns their tests to suites.
 
-A test's full name is CRATE_FOLDER/PROGRAM::TEST, such as `cli/system::rooms::grpc::history`. The program of a crate's
-unit tests is called `unit`. cargo-nextest is not used, because it starts a process per test and many tests share a cluster.
+A test's full name is CRATE_FOLDER/PROGRAM::TEST, such as `tests/system/system::rooms::grpc::history`. The program of
+a crate's unit tests is called `unit`. cargo-nextest is not used, because it starts a process per test and many tests
+share a cluster.
 """
 
 from __future__ import annotations
@@ -60,6 +61,9 @@ def build_command(suites: list[Suite], all_suites: list[Suite]) -> str:
         for kind in target["kind"]
         if target["test"] and may_have_tests(program_name(package["manifest_path"], target), suites, all_suites)
     }
+    if options & {"--test system", "--test abuse"}:
+        # These run `hansard`, which cargo builds only for an integration test of its own package.
+        options.add("--test binary")
     return " ".join(["scripts/cargo.sh test --no-run", *sorted(options | {"--test tidy"})])
 
 

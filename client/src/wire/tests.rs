@@ -1,4 +1,4 @@
-//! Tests that need no router. The others are in `cli/tests/system/trunks.rs`.
+//! Tests that need no router. The others are in `tests/system/tests/system/trunks.rs`.
 
 use std::{
     net::IpAddr,
