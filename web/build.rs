@@ -1,41 +1,66 @@
-//! Generates a table of the web client's built files in `dist/`, each with its compressed variants if they exist. This
-//! script does not build the client: `dist` is checked in, and may be empty.
+//! Compresses the web client's built files in `dist/`, and generates a table of them. This script does not build the
+//! client: `dist` is checked in, and may be empty.
 
 use std::collections::BTreeSet;
-use std::fmt::Write;
+use std::io::Write;
 use std::path::{Path, PathBuf};
 use std::{env, fs};
 
+use brotli::enc::BrotliEncoderParams;
+use flate2::{Compression, write::GzEncoder};
+
+/// A smaller file fits in one packet even without compression. The size test in `test/run.mjs` uses the same limit.
+const MIN_COMPRESSED_BYTES: usize = 600;
+/// Brotli's highest quality takes 17 s per megabyte here, because build scripts are not optimised. Larger files get
+/// quality 9, which is much faster and yields 10% more bytes. They belong to the PDF viewer, which loads on demand.
+const MAX_BEST_QUALITY_BYTES: usize = 400_000;
+
 fn main() {
     println!("cargo::rerun-if-changed=dist");
-    println!("cargo::rerun-if-changed=build.rs");
     let dist = PathBuf::from(env::var_os("CARGO_MANIFEST_DIR").expect("set by cargo")).join("dist");
+    let out = PathBuf::from(env::var_os("OUT_DIR").expect("set by cargo"));
     let mut files = BTreeSet::new();
     collect_files(&dist, "", &mut files);
     let mut table = "&[\n".to_owned();
-    for name in files.iter().filter(|name| !is_compressed(name, &files)) {
+    for (index, name) in files.iter().enumerate() {
         let bytes = fs::read(dist.join(name)).expect("a file of dist can be read");
-        // The path is resolved at compile time, so the generated table stays valid if the source tree is moved.
-        let include = |name: &str| {
-            format!("include_bytes!(concat!(env!(\"CARGO_MANIFEST_DIR\"), {:?}))", format!("/dist/{name}"))
+        let variant = |extension: &str, compress: fn(&[u8]) -> Vec<u8>| {
+            if bytes.len() < MIN_COMPRESSED_BYTES {
+                return "None".to_owned();
+            }
+            let name = format!("{index}.{extension}");
+            fs::write(out.join(&name), compress(&bytes)).expect("cargo's folder can be written");
+            format!("Some({})", include("OUT_DIR", &name))
         };
-        let compressed_variant = |extension: &str| {
-            let name = format!("{name}.{extension}");
-            if files.contains(&name) { format!("Some({})", include(&name)) } else { "None".to_owned() }
-        };
-        // Writing into a string cannot fail.
-        let _ = writeln!(
-            table,
-            "    File {{ name: {name:?}, tag: \"{:032x}\", plain: {}, brotli: {}, gzip: {} }},",
+        table += &format!(
+            "    File {{ name: {name:?}, tag: \"{:032x}\", plain: {}, brotli: {}, gzip: {} }},\n",
             digest(&bytes),
-            include(name),
-            compressed_variant("br"),
-            compressed_variant("gz"),
+            include("CARGO_MANIFEST_DIR", &format!("dist/{name}")),
+            variant("br", brotli),
+            variant("gz", gzip),
         );
     }
     table.push(']');
-    let out = PathBuf::from(env::var_os("OUT_DIR").expect("set by cargo"));
     fs::write(out.join("files.rs"), table).expect("cargo's folder can be written");
+}
+
+/// Returns the expression that embeds a file. The compiler resolves the folder from an environment variable, so the
+/// table stays valid if the source tree is moved.
+fn include(folder_variable: &str, path: &str) -> String {
+    format!("include_bytes!(concat!(env!({folder_variable:?}), \"/\", {path:?}))")
+}
+
+fn brotli(mut bytes: &[u8]) -> Vec<u8> {
+    let quality = if bytes.len() <= MAX_BEST_QUALITY_BYTES { 11 } else { 9 };
+    let parameters = BrotliEncoderParams { quality, size_hint: bytes.len(), ..Default::default() };
+    let mut compressed = Vec::new();
+    brotli::BrotliCompress(&mut bytes, &mut compressed, &parameters).expect("memory can be written");
+    compressed
+}
+
+fn gzip(bytes: &[u8]) -> Vec<u8> {
+    let mut encoder = GzEncoder::new(Vec::new(), Compression::best());
+    encoder.write_all(bytes).and_then(|()| encoder.finish()).expect("memory can be written")
 }
 
 /// Recursively adds the non-hidden files in `folder`, as paths relative to `dist`.
@@ -53,11 +78,6 @@ fn collect_files(folder: &Path, prefix: &str, files: &mut BTreeSet<String>) {
             files.insert(path);
         }
     }
-}
-
-/// Whether `name` is the compressed variant of another file.
-fn is_compressed(name: &str, files: &BTreeSet<String>) -> bool {
-    [".br", ".gz"].iter().any(|extension| name.strip_suffix(extension).is_some_and(|plain| files.contains(plain)))
 }
 
 /// 128-bit FNV-1a. It distinguishes versions of a file and is reproducible across builds. It need not resist attacks.

@@ -9,9 +9,9 @@ pub struct File {
     pub tag: &'static str,
     /// The uncompressed content.
     pub plain: &'static [u8],
-    /// The Brotli-compressed content, if the build produced it.
+    /// The Brotli-compressed content, unless the file is too small to need it.
     pub brotli: Option<&'static [u8]>,
-    /// The gzip-compressed content, if the build produced it.
+    /// The gzip-compressed content, unless the file is too small to need it.
     pub gzip: Option<&'static [u8]>,
 }
 

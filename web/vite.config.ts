@@ -1,6 +1,5 @@
 import preact from '@preact/preset-vite';
 import { defineConfig } from 'vite';
-import { compressed } from './build/compressed.ts';
 import { licences } from './build/licences.ts';
 import { serviceWorker } from './build/service-worker.ts';
 
@@ -32,7 +31,7 @@ const groups = [
 ];
 
 export default defineConfig({
-  plugins: [preact(), licences(), serviceWorker(), compressed()],
+  plugins: [preact(), licences(), serviceWorker()],
   // Routers answer OPTIONS themselves.
   server: { proxy, cors: false },
   preview: { proxy, cors: false, headers: { 'content-security-policy': policy } },

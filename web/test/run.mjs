@@ -1,13 +1,13 @@
 // Tests the client. `npm test` runs everything, `npm test lint` the static checks, `npm test unit` one folder, and
 // `npm test browser passkey` the tests with that word in their name. ONLY_TEST selects one test by its full name.
 import { spawnSync } from 'node:child_process';
-import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, statSync } from 'node:fs';
+import { mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
 import { rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { run } from 'node:test';
 import { inspect } from 'node:util';
-import { brotliDecompressSync, gunzipSync } from 'node:zlib';
+import { brotliCompressSync } from 'node:zlib';
 import { build } from 'vite';
 import { begin, end, ended, finished, started } from './report.mjs';
 
@@ -15,6 +15,8 @@ const OUT_DIR = 'node_modules/.tests';
 const MAX_FIRST_VISIT_BYTES = 100_000;
 /** The size of each response's headers in bytes, as a router sends them over HTTP/1.1. */
 const HEADER_BYTES = 750;
+/** `build.rs` does not compress smaller files. */
+const MIN_COMPRESSED_BYTES = 600;
 const [, , selection = '', word] = process.argv;
 const pattern = process.env.ONLY_TEST ? `^${process.env.ONLY_TEST.replace(/[\\^$.*+?()[\]{}|/]/g, '\\$&')}$` : word;
 begin();
@@ -32,21 +34,19 @@ const command = (program, ...options) => {
   return status === 0 ? '' : stdout + stderr;
 };
 
-/**
- * Returns the contents of a folder's files by path. Compressed files are decompressed, because their bytes differ
- * between Node releases.
- */
+/** Returns the contents of a folder's files by path. */
 const contents = folder =>
   new Map(
     readdirSync(folder, { recursive: true, withFileTypes: true })
       .filter(entry => entry.isFile())
       .map(({ parentPath, name }) => join(parentPath, name))
-      .map(path => [path.slice(folder.length), decompress(path).toString('base64')]),
+      .map(path => [path.slice(folder.length), readFileSync(path, 'base64')]),
   );
-const decompress = path => {
+
+/** Returns a file's size on the wire. Node's Brotli encoder and that of `build.rs` differ by less than 0.1%. */
+const servedBytes = path => {
   const bytes = readFileSync(path);
-  if (path.endsWith('.br')) return brotliDecompressSync(bytes);
-  return path.endsWith('.gz') ? gunzipSync(bytes) : bytes;
+  return (bytes.length < MIN_COMPRESSED_BYTES ? bytes : brotliCompressSync(bytes)).length;
 };
 
 await runCheck('the types check', () => command('npx', 'tsc', '-p', '.'));
@@ -71,7 +71,7 @@ await runCheck('the first visit transfers less than 100 kB', () => {
   const bytesWith = words =>
     [...cached('FILES'), ...words, ...uncached].reduce((sum, path) => {
       const file = `dist${path === '/' ? '/index.html' : path}`;
-      return sum + HEADER_BYTES + statSync(existsSync(`${file}.br`) ? `${file}.br` : file).size;
+      return sum + HEADER_BYTES + servedBytes(file);
     }, 0);
   const bytes = Math.max(...Object.values(cached('WORDS')).map(bytesWith));
   console.log(`ℹ ${bytes} bytes`);
