@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # Generates, checks and packages the Python SDK. The first use downloads pinned tools into ~/.cache/hansard-tools
-# (HANSARD_TOOLS). Afterwards, it works offline.
+# (HANSARD_TOOLS). Afterwards, it works offline. Every command except `installed` first updates the generated code.
 set -euo pipefail
 
 sdk=$(cd "$(dirname "$0")" && pwd)
@@ -14,8 +14,8 @@ usage() {
     cat >&2 <<'END'
 usage: sdk/python/run.sh COMMAND
   installed      install the tools, and do nothing else
-  generate       regenerate the code that is derived from the .proto files and the workspace's version
-  check          check lints, formatting and types, also of examples/, and that the generated code is current
+  generate       update the code that is derived from the .proto files and the workspace's version
+  check          check lints, formatting and types, also of examples/
   test           run the unit tests
   package DIR    build the wheel into DIR
   driver         run the driver of the conformance suite
@@ -41,17 +41,7 @@ check() {
     "$venv/bin/ruff" check --quiet --no-cache --config pyproject.toml . "$root"/examples/*.py
     "$venv/bin/ruff" format --quiet --no-cache --diff --config pyproject.toml . "$root"/examples/{bot,chat}.py
     "$venv/bin/mypy" --strict --no-error-summary --cache-dir="${TMPDIR:-/tmp}/hansard-sdk-mypy-$UID" \
-        hansard generate.py conformance/driver.py tests "$root"/examples/*.py
-
-    fresh=$(mktemp -d)
-    trap 'rm -rf "$fresh"' EXIT
-    "$python" generate.py "$fresh"
-    for folder in v1 _generated; do
-        diff --recursive --brief --exclude=__pycache__ "hansard/$folder" "$fresh/hansard/$folder" || {
-            echo "the generated code of the Python SDK is stale: run sdk/python/run.sh generate" >&2
-            exit 1
-        }
-    done
+        hansard generate.py hatch_build.py conformance/driver.py tests "$root"/examples/*.py
     echo "python sdk: lint clean"
 }
 
@@ -61,10 +51,12 @@ exec:*) [ $# -gt 1 ] || usage ;;
 *) usage ;;
 esac
 install_tools
+[ "$1" != installed ] || exit 0
+# Concurrent runs wait for each other. Output goes to standard error, because the driver's standard output is a protocol.
+flock "$sdk/generate.py" "$python" "$sdk/generate.py" >&2
 export PYTHONPATH=$sdk${PYTHONPATH:+:$PYTHONPATH}
 
 case $1 in
-generate) "$python" "$sdk/generate.py" "$sdk" ;;
 check) check ;;
 test) cd "$sdk" && exec "$python" -W error -m unittest discover --start-directory tests --pattern '*_test.py' ;;
 package)

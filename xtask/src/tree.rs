@@ -12,11 +12,11 @@ use anyhow::Context;
 const SKIPPED: [&str; 4] = [".git", "target", "data", "node_modules"];
 /// The compiler output of the TypeScript SDK, which is not checked in.
 const BUILD_OUTPUT: [&str; 2] = ["sdk/typescript/dist", "sdk/typescript/build"];
-/// The folders that `make gen` writes from the `.proto` files.
+/// The folders that are generated from the `.proto` files.
 const GENERATED: [&str; 3] = ["/src/gen/", "sdk/python/hansard/v1/", "sdk/python/hansard/_generated/"];
 
-/// Returns whether a file is generated code. The style checks skip it: it cannot be edited, its source is checked
-/// instead, and other checks fail if it differs from the generator's output.
+/// Returns whether a file is generated code. The style checks skip it: it cannot be edited, and its source is checked
+/// instead.
 pub fn is_generated(path: &str) -> bool {
     GENERATED.iter().any(|folder| path.contains(folder))
 }
