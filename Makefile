@@ -104,8 +104,10 @@ gen: deps ## Regenerate the protobuf code, the reference pages of the manual, an
 	@$(ENV) && HANSARD_GEN=1 scripts/cargo.sh test --bin hansard up_to_date
 	@deploy/helm/render.sh
 
-docs: ## Render the manual as a searchable site into target/docs
-	@$(ENV) && scripts/docs.sh
+docs: deps ## Render the manual, with the generated command reference, as a searchable site into target/docs
+	@$(ENV) && reference=$$(mktemp) && trap 'rm "$$reference"' EXIT && \
+		HANSARD_COMMAND_REFERENCE=$$reference scripts/cargo.sh test --bin hansard command_reference && \
+		test -s "$$reference" && scripts/docs.sh "$$reference"
 
 web: ## Rebuild the web client into web/dist
 	@web/run.sh build

@@ -1,11 +1,23 @@
 #!/usr/bin/env bash
 # Renders the manual into target/docs. Fails if mdBook warns, for example about text that it would hide as an HTML tag.
+#
+# Usage: scripts/docs.sh [REFERENCE]. REFERENCE is the generated command reference, which continues the page
+# docs/operate/cli.md. `make docs` passes it. `make lint` does not, because generating it needs a build.
 set -euo pipefail
 cd "$(dirname "$0")/.."
 
 site=${CARGO_TARGET_DIR:-$PWD/target}/docs
 mdbook=$(scripts/tools.sh mdbook)/env/bin/mdbook
-if ! log=$(MDBOOK_LOG=warn "$mdbook" build --dest-dir "$site" 2>&1) || [ -n "$log" ]; then
+
+# The book is a copy of docs/. Links to the rest of the checkout surround it, because pages include files from there.
+book=$(mktemp -d)
+trap 'rm -rf "$book"' EXIT
+ln -s "$PWD"/* "$book"
+rm "$book/docs"
+cp -R docs "$book"
+[ $# = 0 ] || { echo && cat "$1"; } >>"$book/docs/operate/cli.md"
+
+if ! log=$(MDBOOK_LOG=warn "$mdbook" build "$book" --dest-dir "$site" 2>&1) || [ -n "$log" ]; then
     echo "$log" >&2
     exit 1
 fi

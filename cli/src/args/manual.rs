@@ -1,19 +1,15 @@
-//! Checks that docs/operate/cli.md matches the help texts; with `HANSARD_GEN=1` it rewrites the page.
+//! Generates the command reference from the help texts, and checks the hand-written page that it continues.
 
-use std::path::Path;
+use std::{env, fs};
 
 use clap::{Arg, Command};
 
 use super::groups::GROUPS;
 use crate::exit;
 
-const PAGE: &str = "docs/operate/cli.md";
-const HEAD: &str = "# Command reference
-
-This page describes every `hansard` command. `hansard help COMMAND` prints the same information in a terminal.
-The options of nodes, routers and workers can also be set in a file or in the environment: see [Settings](settings.md).
-
-`make gen` generates this page from the help texts. Do not edit it by hand.";
+const PAGE: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../docs/operate/cli.md");
+/// The environment variable that names a file for the reference. `make docs` sets it.
+const DESTINATION: &str = "HANSARD_COMMAND_REFERENCE";
 
 /// Escapes the characters that Markdown would interpret, outside code spans.
 fn markdown(text: &str) -> String {
@@ -47,7 +43,7 @@ fn list_item(argument: &Arg) -> String {
     lines.join("\n")
 }
 
-/// Adds the sections for a command and its subcommands. Options in `common` are listed by name only.
+/// Adds the sections for a command and its subcommands. It leaves out the list items in `common`.
 fn describe(blocks: &mut Vec<String>, parent: &str, command: &Command, common: &[String]) {
     let path = format!("{parent} {}", command.get_name());
     blocks.push(format!("{} `{path}`", if parent == "hansard" { "###" } else { "####" }));
@@ -61,51 +57,78 @@ fn describe(blocks: &mut Vec<String>, parent: &str, command: &Command, common: &
     }
     blocks.push(format!("```text\n{}\n```", command.clone().render_usage()));
 
-    let (mut items, mut shared) = (Vec::new(), Vec::new());
-    for argument in command.get_arguments().filter(|argument| !argument.is_hide_set() && argument.get_id() != "help") {
-        let item = list_item(argument);
-        if common.contains(&item) {
-            shared.push(format!("`--{}`", argument.get_long().unwrap()));
-        } else {
-            items.push(item);
-        }
-    }
-    if !shared.is_empty() {
-        items.push(format!("- [Common options](#common-options): {}.", shared.join(", ")));
-    }
+    let arguments = command.get_arguments().filter(|argument| !argument.is_hide_set() && argument.get_id() != "help");
+    let items: Vec<String> = arguments.map(list_item).filter(|item| !common.contains(item)).collect();
     if !items.is_empty() {
         blocks.push(items.join("\n"));
     }
     blocks.extend(command.get_after_help().map(|help| format!("```text\n{help}\n```")));
-    for child in command.get_subcommands().filter(|child| !child.is_hide_set() && child.get_name() != "help") {
+    for child in subcommands(command) {
         describe(blocks, &path, child, common);
     }
 }
 
-#[test]
-fn the_command_reference_is_up_to_date() {
-    let mut root = super::command();
-    root.build();
-    let arguments = root.find_subcommand("send").unwrap().get_arguments();
-    let common: Vec<String> = arguments.filter(|argument| argument.is_global_set()).map(list_item).collect();
-    let mut blocks = vec![HEAD.to_owned()];
+fn subcommands(command: &Command) -> impl Iterator<Item = &Command> {
+    command.get_subcommands().filter(|child| !child.is_hide_set() && child.get_name() != "help")
+}
+
+/// Returns the options of the commands that connect to a router.
+fn common_options(root: &Command) -> impl Iterator<Item = &Arg> {
+    root.find_subcommand("send").unwrap().get_arguments().filter(|argument| argument.is_global_set())
+}
+
+fn reference(root: &Command) -> String {
+    let common: Vec<String> = common_options(root).map(list_item).collect();
+    let mut blocks = Vec::new();
     for (heading, names) in GROUPS {
         let links: Vec<String> = names.split(' ').map(|name| format!("[`{name}`](#hansard-{name})")).collect();
-        blocks.push(format!("**{heading}:**\n{}", links.join(",\n")));
-    }
-    blocks.push("## Common options\n\nCommands that connect to a router accept these options.".to_owned());
-    blocks.push(common.join("\n"));
-    blocks.push(format!("## Exit codes\n\n```text\n{}\n```", exit::HELP));
-    for (heading, names) in GROUPS {
-        blocks.push(format!("## {heading}"));
+        blocks.push(format!("## {heading}\n\n{}", links.join(",\n")));
         for name in names.split(' ') {
             describe(&mut blocks, "hansard", root.find_subcommand(name).unwrap(), &common);
         }
     }
-    let page = blocks.join("\n\n") + "\n";
-    let path = Path::new(env!("CARGO_MANIFEST_DIR")).parent().unwrap().join(PAGE);
-    if std::env::var_os("HANSARD_GEN").is_some() {
-        std::fs::write(&path, &page).unwrap();
+    blocks.join("\n\n") + "\n"
+}
+
+fn built_command() -> Command {
+    let mut root = super::command();
+    root.build();
+    root
+}
+
+#[test]
+fn command_reference_covers_every_command() {
+    fn check(reference: &str, parent: &str, command: &Command) {
+        for child in subcommands(command) {
+            let path = format!("{parent} {}", child.get_name());
+            assert!(reference.contains(&format!("### `{path}`\n")), "the reference lacks {path}");
+            check(reference, &path, child);
+        }
     }
-    assert!(std::fs::read_to_string(&path).unwrap_or_default() == page, "{PAGE} is not up to date: run `make gen`");
+    let root = built_command();
+    let reference = reference(&root);
+    check(&reference, "hansard", &root);
+    if let Some(path) = env::var_os(DESTINATION) {
+        fs::write(path, reference).unwrap();
+    }
+}
+
+/// mdBook would hide such text as an HTML tag. An unpaired backtick in a help text can cause it.
+#[test]
+fn command_reference_has_angle_brackets_only_in_code() {
+    let reference = reference(&built_command());
+    for line in reference.split("```").step_by(2).flat_map(str::lines) {
+        assert!(line.split('`').step_by(2).all(|text| !text.contains('<')), "{line}");
+    }
+}
+
+#[test]
+fn page_lists_common_options_and_exit_codes() {
+    let page = fs::read_to_string(PAGE).unwrap();
+    for option in common_options(&built_command()) {
+        let variable = option.get_env().map(|name| format!(" `{}`", name.to_string_lossy())).unwrap_or_default();
+        let row = format!("| `{option}` |{variable} |");
+        assert!(page.contains(&row), "{PAGE} lacks the row {row}");
+    }
+    assert!(page.contains(exit::HELP), "{PAGE} lacks the current exit codes:\n{}", exit::HELP);
 }
