@@ -9,15 +9,15 @@ cd "$(dirname "$0")/.."
 site=${CARGO_TARGET_DIR:-$PWD/target}/docs
 mdbook=$(scripts/tools.sh mdbook)/env/bin/mdbook
 
-# The book is a copy of docs/. Links to the rest of the checkout surround it, because pages include files from there.
-book=$(mktemp -d)
-trap 'rm -rf "$book"' EXIT
-ln -s "$PWD"/* "$book"
-rm "$book/docs"
-cp -R docs "$book"
-[ $# = 0 ] || { echo && cat "$1"; } >>"$book/docs/operate/cli.md"
+# mdBook renders a copy of docs/. Links to the rest of the checkout surround it, because pages include files from there.
+copy=$(mktemp -d)
+trap 'rm -rf "$copy"' EXIT
+ln -s "$PWD"/* "$copy"
+rm "$copy/docs"
+cp -R docs "$copy"
+[ $# = 0 ] || { echo && cat "$1"; } >>"$copy/docs/operate/cli.md"
 
-if ! log=$(MDBOOK_LOG=warn "$mdbook" build "$book" --dest-dir "$site" 2>&1) || [ -n "$log" ]; then
+if ! log=$(MDBOOK_LOG=warn "$mdbook" build "$copy" --dest-dir "$site" 2>&1) || [ -n "$log" ]; then
     echo "$log" >&2
     exit 1
 fi
