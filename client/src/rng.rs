@@ -3,13 +3,13 @@
 use std::cell::RefCell;
 
 use rand::{
-    Rng, SeedableRng,
+    RngExt,
     distr::{Distribution, StandardUniform, uniform::SampleRange},
     rngs::StdRng,
 };
 
 thread_local! {
-    static RNG: RefCell<StdRng> = RefCell::new(StdRng::from_os_rng());
+    static RNG: RefCell<StdRng> = RefCell::new(rand::make_rng());
 }
 
 pub(crate) fn random<T>() -> T

@@ -137,7 +137,7 @@ impl Report {
 
     fn tables(&self) {
         let mut figures = Table::new();
-        figures.load_preset(presets::NOTHING);
+        figures.load_style(presets::NOTHING);
         for (key, value) in &self.figures {
             let shown = match value {
                 Value::Null => "-".to_owned(),
@@ -151,7 +151,7 @@ impl Report {
             return;
         }
         let mut table = Table::new();
-        table.load_preset(presets::NOTHING).set_header(["PROCESS", "PID", "CPU %", "RSS MB", "WRITTEN MB"]);
+        table.load_style(presets::NOTHING).set_header(["PROCESS", "PID", "CPU %", "RSS MB", "WRITTEN MB"]);
         for process in &self.processes {
             table.add_row([
                 process.name.clone(),

@@ -84,7 +84,7 @@ pub(super) fn ready(plan: &Plan, forwarded: Forwarded, layout: &Layout, has_room
     }
     text.push('\n');
     let mut table = Table::new();
-    table.load_preset(NOTHING);
+    table.load_style(NOTHING);
     for router in &plan.routers {
         table.add_row([format!("  {}", router.name), router.site.to_owned(), router.grpc_url(), router.ws_url()]);
     }
@@ -219,7 +219,7 @@ pub(super) fn status(children: &[ChildStatus], output: Output) -> Result<()> {
         Output::Table => {
             let mut table = Table::new();
             let line = children.iter().any(|child| child.line.is_some()).then_some("LINE");
-            table.load_preset(NOTHING).set_header(["NAME", "SITE", "PID", "ADDRESS", "STATE"].into_iter().chain(line));
+            table.load_style(NOTHING).set_header(["NAME", "SITE", "PID", "ADDRESS", "STATE"].into_iter().chain(line));
             for child in children {
                 let pid = if child.pid == 0 { "-".to_owned() } else { child.pid.to_string() };
                 table.add_row(

@@ -42,7 +42,7 @@ pub(crate) fn table(headers: &[&str], rows: impl IntoIterator<Item = Vec<String>
     let columns = ends.max().map_or(headers.len(), |last| last + 1);
     rows.iter_mut().for_each(|row| row.truncate(columns));
     let mut table = Table::new();
-    table.load_preset(presets::NOTHING).set_header(headers[..columns].iter().map(|header| header.to_uppercase()));
+    table.load_style(presets::NOTHING).set_header(headers[..columns].iter().map(|header| header.to_uppercase()));
     table.add_rows(rows);
     let text = table.to_string();
     let lines: Vec<_> = text.lines().map(str::trim_end).collect();

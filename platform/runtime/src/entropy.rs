@@ -4,7 +4,7 @@ use std::cell::RefCell;
 use std::sync::{Mutex, PoisonError};
 
 use rand::rngs::StdRng;
-use rand::{RngCore, SeedableRng};
+use rand::{Rng, SeedableRng};
 
 pub trait Entropy: Send + Sync + 'static {
     /// Fills `bytes` with unpredictable (or, under a seed, reproducible) bytes.
@@ -36,7 +36,7 @@ pub trait Entropy: Send + Sync + 'static {
 }
 
 thread_local! {
-    static GENERATOR: RefCell<StdRng> = RefCell::new(StdRng::from_os_rng());
+    static GENERATOR: RefCell<StdRng> = RefCell::new(rand::make_rng());
 }
 
 /// A per-thread cryptographic generator, seeded by the operating system. It is fast enough to salt every message.

@@ -174,7 +174,7 @@ fn jitsi_token(cx: &Cx<'_>, meeting: &str, name: &str, joined_s: i64) -> String 
         "exp": joined_s + TOKEN_SECONDS,
         "context": { "user": { "id": cx.who.person.to_string(), "name": name } },
     });
-    let key = EncodingKey::from_secret(calls.jitsi_secret.0.as_bytes());
+    let key = EncodingKey::from_secret(calls.jitsi_secret.0.as_bytes()).expect("the settings require a secret");
     jsonwebtoken::encode(&Header::default(), &claims, &key).expect("HS256 takes any secret")
 }
 

@@ -4,7 +4,7 @@
 use anyhow::{Result, ensure};
 use rand::rngs::StdRng;
 use rand::seq::SliceRandom;
-use rand::{Rng, SeedableRng};
+use rand::{RngExt, SeedableRng};
 
 use crate::faults::{Fault, KINDS, Kind, Lane};
 

@@ -1,7 +1,7 @@
 //! Parses the audit logs in a node's dump, and recomputes their hashes.
 
 use anyhow::{Result, bail, ensure};
-use hmac::{Hmac, Mac};
+use hmac::{Hmac, KeyInit, Mac};
 use sha2::Sha256;
 
 use crate::files::{History, parse};

@@ -11,7 +11,7 @@ use hansard_checker::format::{Client as Line, Follower as Heard, Kind};
 use hansard_client::v1::Visibility;
 use hansard_client::{Client, ClientError, Item, Receipt, RequestId, Start};
 use rand::rngs::StdRng;
-use rand::{Rng, SeedableRng};
+use rand::{RngExt, SeedableRng};
 use tokio::sync::{Mutex, watch};
 use tokio::task::JoinHandle;
 use tokio::time::{Instant, sleep, timeout};

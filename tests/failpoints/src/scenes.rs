@@ -7,7 +7,7 @@ use std::time::{Duration, Instant};
 use anyhow::{Context, Result, ensure};
 use hansard_client::ClientError;
 use hansard_failpoint::Point;
-use rand::Rng;
+use rand::RngExt;
 use rand::seq::IteratorRandom;
 
 use crate::TIMEOUT;

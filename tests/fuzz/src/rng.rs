@@ -1,7 +1,7 @@
 //! The random number generator for one input.
 
 use rand::rngs::StdRng;
-use rand::{Rng, RngCore, SeedableRng};
+use rand::{Rng, RngExt, SeedableRng};
 
 /// A generator that depends only on the seed, the target and the input's number.
 pub(crate) struct InputRng(StdRng);

@@ -12,7 +12,7 @@ use hansard_client::{
 };
 use hansard_domain::level::{NEWEST, TRUSTED_TIME};
 use rand::{
-    Rng,
+    RngExt,
     rngs::StdRng,
     seq::{IndexedRandom, IteratorRandom},
 };

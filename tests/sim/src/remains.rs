@@ -6,7 +6,7 @@ use std::collections::BTreeMap;
 use hansard_domain::ShardId;
 use hansard_node::rebuild::SurvivingData;
 use hansard_storage::Store;
-use rand::{Rng, rngs::StdRng};
+use rand::{RngExt, rngs::StdRng};
 
 use crate::{layout::SHARDS, recovery::applied, supervisor::Supervisor};
 

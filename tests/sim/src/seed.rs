@@ -6,7 +6,7 @@ use std::{
 };
 
 use hansard_storage::WriterMode;
-use rand::{Rng, SeedableRng, rngs::StdRng};
+use rand::{RngExt, SeedableRng, rngs::StdRng};
 
 use crate::{
     hooks,

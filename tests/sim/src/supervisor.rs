@@ -11,7 +11,7 @@ use hansard_domain::{
     placement::REPLICAS,
 };
 use hansard_storage::Store;
-use rand::{Rng, rngs::StdRng};
+use rand::{RngExt, rngs::StdRng};
 use turmoil::Sim;
 
 use crate::{

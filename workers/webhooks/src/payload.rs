@@ -5,7 +5,7 @@ use data_encoding::BASE64;
 use hansard_domain::hook::command_arguments;
 use hansard_proto::cluster::v1::HookClaim;
 use hansard_proto::v1::{Event, HookKind};
-use hmac::{Hmac, Mac};
+use hmac::{Hmac, KeyInit, Mac};
 use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
 use serde_json::json;
 use sha2::Sha256;

@@ -7,7 +7,7 @@ mod eight;
 #[cfg(target_arch = "x86_64")]
 mod two;
 
-use sha2::compress256;
+use sha2::block_api::compress256;
 
 /// The size of a SHA-256 block in bytes.
 pub(crate) const BLOCK: usize = 64;
@@ -45,7 +45,7 @@ pub(crate) fn absorb_all(runs: &mut [Run<'_>]) {
     }
     for run in runs {
         for block in std::mem::take(&mut run.blocks) {
-            compress256(&mut run.state, std::slice::from_ref(block.into()));
+            compress256(&mut run.state, std::slice::from_ref(block));
         }
     }
 }
@@ -93,7 +93,7 @@ mod tests {
             std::array::from_fn(|n| std::array::from_fn(|at| 0x9e37_79b9_u32.wrapping_mul(n as u32 + 1) << at));
         let mut expected = states;
         for (state, blocks) in expected.iter_mut().zip(runs) {
-            blocks.iter().for_each(|block| compress256(state, std::slice::from_ref(block.into())));
+            blocks.iter().for_each(|block| compress256(state, std::slice::from_ref(block)));
         }
         compress(&mut states, runs);
         assert_eq!(states, expected);

@@ -4,6 +4,7 @@ use std::fs::File;
 use std::io::{self, BufReader, Read};
 use std::os::unix::fs::FileExt;
 
+use digest_io::IoWrapper;
 use sha2::{Digest, Sha256};
 use zip::read::{Config, read_zipfile_from_stream_with_options};
 use zip::result::ZipError;
@@ -108,9 +109,9 @@ pub(super) fn read<T>(
 }
 
 pub(super) fn sha256(file: &File) -> io::Result<[u8; 32]> {
-    let mut hash = Sha256::new();
+    let mut hash = IoWrapper(Sha256::new());
     io::copy(&mut BufReader::with_capacity(BUFFER_BYTES as usize, SharedFile { file, offset: 0 }), &mut hash)?;
-    Ok(hash.finalize().into())
+    Ok(hash.0.finalize().into())
 }
 
 /// Reads from its own offset, so that several threads can use one open file.

@@ -10,6 +10,8 @@ use std::fs;
 use std::io::{self, BufRead, BufReader, Read};
 use std::path::{Path, PathBuf};
 
+use data_encoding::HEXLOWER;
+use digest_io::IoWrapper;
 use sha2::{Digest, Sha256};
 use unicode_normalization::UnicodeNormalization;
 
@@ -160,15 +162,15 @@ impl Container {
         }
         let mut listing = Sha256::new();
         for entry in &self.entries {
-            let mut content = Sha256::new();
+            let mut content = IoWrapper(Sha256::new());
             self.read(entry, &mut |reader| match io::copy(reader, &mut content) {
                 Ok(_) => Ok(()),
                 Err(error) => Err(self.error_in(entry, Problem::Unreadable(error))),
             })?;
             if self.is_single_file {
-                return Ok(content.finalize().into());
+                return Ok(content.0.finalize().into());
             }
-            listing.update(format!("{:x}  {}\n", content.finalize(), entry.path));
+            listing.update(format!("{}  {}\n", HEXLOWER.encode(&content.0.finalize()), entry.path));
         }
         Ok(listing.finalize().into())
     }

@@ -2,6 +2,7 @@
 
 use std::collections::{HashMap, HashSet};
 
+use data_encoding::HEXLOWER;
 use sha2::{Digest, Sha256};
 
 use super::records::{ChannelRecord, DirectChannelRecord, Line, TeamRecord, UserRecord};
@@ -180,7 +181,7 @@ impl<'a> Loader<'a> {
         // A name has no slash or comma, so no two conversations have the same id.
         let mut id = format!("direct:{}", members.join(","));
         if id.len() > MAX_CONVERSATION_ID_BYTES {
-            id = format!("direct#{:x}", Sha256::digest(&id));
+            id = format!("direct#{}", HEXLOWER.encode(&Sha256::digest(&id)));
         }
         if let Some(position) = self.positions.get(&id) {
             return Ok(*position);

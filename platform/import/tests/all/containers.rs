@@ -3,6 +3,7 @@ use std::io::Write;
 use std::os::unix::fs::symlink;
 use std::os::unix::net::UnixListener;
 
+use data_encoding::HEXLOWER;
 use hansard_import::{Export, Omitted, Options, Problem};
 use serde_json::json;
 use sha2::{Digest, Sha256};
@@ -94,7 +95,8 @@ fn sha256_covers_the_archive_or_each_name_and_content() {
     let sha256 = |path| Export::open(path, &Options::default()).unwrap().sha256();
     let (zipped, unpacked) = (fixture.zipped(), fixture.unpacked());
     assert_eq!(sha256(&zipped), <[u8; 32]>::from(Sha256::digest(fs::read(&zipped).unwrap())));
-    let listing = format!("{:x}  channels.json\n{:x}  users.json\n", Sha256::digest("[ ]"), Sha256::digest("[]"));
+    let [channels, users] = ["[ ]", "[]"].map(|text| HEXLOWER.encode(&Sha256::digest(text)));
+    let listing = format!("{channels}  channels.json\n{users}  users.json\n");
     assert_eq!(sha256(&unpacked), <[u8; 32]>::from(Sha256::digest(listing)));
 }
 

@@ -307,7 +307,7 @@ async fn forged_and_malformed_tokens_are_rejected() {
     let secret = serde_json::to_vec(&rsa.public).unwrap();
     let hmac = jsonwebtoken::crypto::sign(
         format!("{}.{}", parts[0], parts[1]).as_bytes(),
-        &jsonwebtoken::EncodingKey::from_secret(&secret),
+        &jsonwebtoken::EncodingKey::from_secret(&secret).unwrap(),
         jsonwebtoken::Algorithm::HS256,
     );
     let confused = format!("{}.{}.{}", parts[0], parts[1], hmac.unwrap());

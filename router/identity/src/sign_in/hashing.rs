@@ -3,8 +3,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use argon2::password_hash::{PasswordHash, PasswordHasher, PasswordVerifier, SaltString};
-use argon2::{Algorithm, Argon2, Params, Version};
+use argon2::{Algorithm, Argon2, Params, PasswordHash, PasswordHasher, PasswordVerifier, Version};
 use hansard_proto::rpc::Status;
 use hansard_proto::status;
 use hansard_router_base::{reason, refuse};
@@ -49,10 +48,8 @@ impl Passwords {
     pub(crate) async fn hash(&self, password: String, entropy: &dyn Entropy) -> Result<String, Status> {
         let mut salt = [0; 16];
         entropy.fill(&mut salt);
-        let hashed = self.run(move || {
-            let salt = SaltString::encode_b64(&salt).ok()?;
-            Some(hasher().hash_password(password.as_bytes(), &salt).ok()?.to_string())
-        });
+        let hashed =
+            self.run(move || Some(hasher().hash_password_with_salt(password.as_bytes(), &salt).ok()?.to_string()));
         hashed.await?.ok_or_else(internal_error)
     }
 

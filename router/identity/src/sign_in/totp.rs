@@ -6,7 +6,7 @@
 use data_encoding::BASE32_NOPAD;
 use hansard_domain::RequestId;
 use hansard_runtime::Entropy;
-use totp_rs::{Algorithm, TOTP};
+use totp_rs::{Algorithm, Builder};
 
 use crate::accounts::sha256;
 
@@ -51,9 +51,10 @@ impl Totp {
     /// Checks a code of either kind. The app's clock may be off by one step.
     pub(super) fn verify(&self, typed: &str, now_s: u64) -> Option<RequestId> {
         let code = typed.replace(|c: char| c.is_whitespace() || c == '-', "").to_ascii_uppercase();
-        let app = TOTP::new_unchecked(Algorithm::SHA1, 6, 0, STEP_S, self.secret.to_vec());
+        let app = Builder::new().with_algorithm(Algorithm::SHA1).with_digits(6).with_step_duration(STEP_S);
+        let app = app.with_skew(0).with_secret(self.secret.to_vec()).build_noncompliant();
         let now = now_s / STEP_S;
-        let proof = match (now.saturating_sub(1)..=now + 1).find(|step| app.check(&code, step * STEP_S)) {
+        let proof = match (now.saturating_sub(1)..=now + 1).find(|step| app.check(&code, step * STEP_S).is_some()) {
             Some(step) => self.hash(&step.to_string()),
             None => Some(self.hash(&code)).filter(|hash| self.recovery_hashes.contains(hash))?,
         };

@@ -14,7 +14,7 @@ use std::time::{Duration, Instant};
 use anyhow::{Context, Result, anyhow, bail};
 use rand::rngs::StdRng;
 use rand::seq::IndexedRandom;
-use rand::{Rng, SeedableRng};
+use rand::{RngExt, SeedableRng};
 
 use super::copies::{Copies, remove};
 use super::outcomes::{Outcome, Table};
@@ -50,14 +50,20 @@ struct Damage {
     manner: Manner,
     /// The path, relative to the data directory.
     file: PathBuf,
-    rng: StdRng,
+    seed: u64,
 }
 
 impl Damage {
     /// Corrupts the file in the directory `data`. Returns a description, or `None` if there is nothing to corrupt.
     fn apply(&self, data: &Path, copies: &Copies) -> Result<Option<String>> {
         let older = copies.older(&self.file);
-        damage(&data.join(&self.file), self.target, self.manner, older.as_deref(), &mut self.rng.clone())
+        damage(
+            &data.join(&self.file),
+            self.target,
+            self.manner,
+            older.as_deref(),
+            &mut StdRng::seed_from_u64(self.seed),
+        )
     }
 }
 
@@ -175,8 +181,8 @@ impl Campaign<'_> {
         let manner = *MANNERS.choose(&mut self.rng).context("manners")?;
         let mut files = target.files(&copies.pristine)?;
         files.retain(|file| manner != Manner::Stale || copies.older(file).is_some());
-        let rng = StdRng::seed_from_u64(self.rng.random());
-        Ok(files.choose(&mut self.rng).map(|file| Damage { target, manner, file: file.clone(), rng }))
+        let seed = self.rng.random();
+        Ok(files.choose(&mut self.rng).map(|file| Damage { target, manner, file: file.clone(), seed }))
     }
 
     /// Starts the node on corruption that it must refuse, repairs the file, and then starts it on corruption that it

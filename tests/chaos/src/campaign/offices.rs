@@ -10,7 +10,7 @@ use hansard_checker::Writer;
 use hansard_checker::format::{Cluster, Kind};
 use hansard_client::v1::{GetClusterStatusResponse, HomeForm, Office};
 use rand::rngs::StdRng;
-use rand::{Rng, SeedableRng};
+use rand::{RngExt, SeedableRng};
 
 use super::office_links::{Outage, fail_link};
 use crate::args;

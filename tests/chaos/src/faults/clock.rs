@@ -5,7 +5,7 @@ use std::ops::RangeInclusive;
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
 use anyhow::Result;
-use rand::Rng;
+use rand::RngExt;
 
 use super::{Fault, Kind, Lane, Outcome, claimed_node};
 use crate::claims::Needs;

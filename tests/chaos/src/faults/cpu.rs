@@ -1,7 +1,7 @@
 //! A node gets only a fraction of a core, so it stays up but is slow at everything.
 
 use anyhow::Result;
-use rand::Rng;
+use rand::RngExt;
 
 use super::{Fault, Kind, Lane, Outcome, claimed_node};
 use crate::claims::Needs;

@@ -4,7 +4,7 @@ use std::path::PathBuf;
 use std::time::Duration;
 
 use anyhow::Result;
-use rand::Rng;
+use rand::RngExt;
 
 use super::{Fault, Kind, Lane, Outcome, claimed_node};
 use crate::claims::Needs;

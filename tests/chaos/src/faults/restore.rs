@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use std::time::Duration;
 
 use anyhow::{Result, ensure};
-use rand::Rng;
+use rand::RngExt;
 
 use super::{Fault, Kind, Lane, Outcome};
 use crate::claims::Needs;

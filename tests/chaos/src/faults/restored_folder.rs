@@ -7,7 +7,7 @@ use std::fs;
 use std::time::Duration;
 
 use anyhow::{Context, Result, bail, ensure};
-use rand::Rng;
+use rand::RngExt;
 use rustix::process::Signal;
 
 use super::{Fault, Kind, Lane, Outcome, claimed_node};

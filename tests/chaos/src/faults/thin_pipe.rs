@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use anyhow::Result;
-use rand::Rng;
+use rand::RngExt;
 
 use super::{Fault, Kind, Lane, Outcome, claimed_number};
 use crate::claims::Needs;

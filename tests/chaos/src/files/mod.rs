@@ -15,7 +15,7 @@ use hansard_checker::format::Kind;
 use hansard_client::RequestId;
 use hansard_client::v1::{Role, Visibility};
 use rand::rngs::StdRng;
-use rand::{Rng, RngCore, SeedableRng};
+use rand::{Rng, RngExt, SeedableRng};
 use serde_json::{Value, json};
 use tokio::task::JoinHandle;
 use tokio::time::{Instant, sleep};

@@ -9,7 +9,7 @@ use hansard_checker::Writer;
 use hansard_checker::format::Follower as Line;
 use hansard_client::{Client, ClientError, Item, Start};
 use rand::rngs::StdRng;
-use rand::{Rng, SeedableRng};
+use rand::{RngExt, SeedableRng};
 use tokio::sync::{Mutex, watch};
 use tokio::time::{Instant, timeout_at};
 

@@ -13,7 +13,7 @@ use hansard_checker::Writer;
 use hansard_checker::format::Client as Line;
 use hansard_client::{Client, ClientError, Receipt, RequestId, Settled, Settlement};
 use rand::rngs::StdRng;
-use rand::{Rng, SeedableRng};
+use rand::{RngExt, SeedableRng};
 use tokio::sync::broadcast::{Receiver, error::TryRecvError};
 use tokio::time::{Instant, sleep_until};
 

@@ -6,7 +6,7 @@ use data_encoding::HEXLOWER;
 use hansard_checker::Writer;
 use hansard_checker::format::{Client, Cluster, Follower, Kind, Node};
 use hansard_checker::tree::{Tree, leaf};
-use hmac::{Hmac, Mac};
+use hmac::{Hmac, KeyInit, Mac};
 use sha2::Sha256;
 
 /// The start of a run, in microseconds since 1970.

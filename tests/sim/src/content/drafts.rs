@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use hansard_client::{Client, ClientError, RequestId};
 use hansard_domain::Refusal;
-use rand::{Rng, rngs::StdRng};
+use rand::{RngExt, rngs::StdRng};
 use tokio::time::{sleep, timeout};
 
 use super::{

@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use hansard_client::{ClientError, Draft, v1::EraseMessagesRequest};
-use rand::{Rng, rngs::StdRng};
+use rand::{RngExt, rngs::StdRng};
 use tokio::time::sleep;
 
 use super::{PAUSE, Room, notes::Message, pages::HOST, pause, retry};

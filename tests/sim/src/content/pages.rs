@@ -8,7 +8,7 @@ use std::{
 use futures_util::{FutureExt, future::BoxFuture};
 use hansard_domain::hook::FailureCode;
 use hansard_webhooks::{Get, Page, Pages};
-use rand::{Rng, SeedableRng, rngs::StdRng};
+use rand::{RngExt, SeedableRng, rngs::StdRng};
 use tokio::time::sleep;
 
 pub(super) const HOST: &str = "pages.example";

@@ -1,7 +1,7 @@
 //! The second member sets and clears their status, and the author reads it.
 
 use hansard_client::{ClientError, v1::PersonStatus};
-use rand::{Rng, rngs::StdRng};
+use rand::{RngExt, rngs::StdRng};
 use tokio::time::sleep;
 
 use super::{PAUSE, Room, pause, retry};

@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use hansard_storage::{Disk, SimDisk, disk::SimDiskFaults};
-use rand::{Rng, seq::IndexedRandom};
+use rand::{RngExt, seq::IndexedRandom};
 use turmoil::Sim;
 
 use super::{Broken, Faults};

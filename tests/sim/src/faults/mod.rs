@@ -9,7 +9,7 @@ use std::{
     time::Duration,
 };
 
-use rand::{Rng, rngs::StdRng};
+use rand::{RngExt, rngs::StdRng};
 use turmoil::Sim;
 
 use crate::{layout::Size, machine::Copied, seed::Plan, supervisor::Supervisor, trace::note};

@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use hansard_domain::level::FIRST;
-use rand::Rng;
+use rand::RngExt;
 use turmoil::Sim;
 
 use super::{Broken, Faults};

@@ -13,7 +13,7 @@ use hansard_domain::meta::MetaCommand;
 use hansard_domain::meta::identity::social::profile_items;
 use hansard_domain::{ShardId, Table, read};
 use hansard_storage::{ShardRows, Store};
-use rand::{Rng, rngs::StdRng};
+use rand::{RngExt, rngs::StdRng};
 use tokio::time::{sleep, timeout};
 
 use super::call_with_retry;

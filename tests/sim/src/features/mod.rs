@@ -9,7 +9,7 @@ use std::time::{Duration, SystemTime};
 
 use hansard_client::{Client, ClientError, Config, Draft, RequestId, v1::Commit};
 use hansard_domain::Kind;
-use rand::{Rng, rngs::StdRng};
+use rand::{RngExt, rngs::StdRng};
 use tokio::time::sleep;
 pub(crate) use verdict::check;
 

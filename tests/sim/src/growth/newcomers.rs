@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use hansard_client::{Client, ClientError, RequestId, v1::Visibility};
 use hansard_domain::{RoomId, limits::SLOTS};
-use rand::{Rng, rngs::StdRng, seq::IteratorRandom};
+use rand::{RngExt, rngs::StdRng, seq::IteratorRandom};
 use tokio::{
     task::{JoinHandle, spawn_local},
     time::sleep,

@@ -7,7 +7,7 @@ use hansard_client::{
     v1::{HomeForm, Office},
 };
 use hansard_domain::{limits::DEFAULT_WEIGHT, meta::NodeState};
-use rand::{Rng, seq::IndexedRandom};
+use rand::{RngExt, seq::IndexedRandom};
 use tokio::time::{sleep, timeout};
 
 use super::{

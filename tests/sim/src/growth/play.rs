@@ -10,7 +10,7 @@ use hansard_domain::{
     read,
 };
 use hansard_storage::Store;
-use rand::Rng;
+use rand::RngExt;
 
 use super::{
     invariants::{self, Case},

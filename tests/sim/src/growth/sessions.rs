@@ -4,7 +4,7 @@ use std::{collections::BTreeSet, io, sync::Arc, time::Duration};
 
 use futures_util::{FutureExt, future::ready};
 use hansard_client::{Client, ClientError, Config, Connector, RequestId};
-use rand::{Rng, rngs::StdRng, seq::IndexedRandom};
+use rand::{RngExt, rngs::StdRng, seq::IndexedRandom};
 use tokio::time::{sleep, timeout};
 
 use super::notes::Shared;

@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use hansard_client::v1::{Role, Visibility};
 use hansard_client::{Client, ClientError, Config};
-use rand::Rng;
+use rand::RngExt;
 use rand::rngs::StdRng;
 use tokio::time::sleep;
 

@@ -8,7 +8,7 @@ use hansard_client::{
     v1::{CreateHookRequest, Hook, HookKind, Visibility},
 };
 use hansard_domain::Refusal;
-use rand::{Rng, rngs::StdRng};
+use rand::{RngExt, rngs::StdRng};
 use tokio::time::sleep;
 
 use super::{

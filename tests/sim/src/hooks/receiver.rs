@@ -6,7 +6,7 @@ use anyhow::{Context, Result};
 use aws_lc_rs::hmac;
 use data_encoding::BASE64;
 use hansard_webhooks::Post;
-use rand::{Rng, rngs::StdRng};
+use rand::{RngExt, rngs::StdRng};
 use serde_json::Value;
 
 use super::{must_stop, notes::Request};

@@ -8,7 +8,7 @@ use hansard_domain::{hook::FailureCode, part::Part};
 use hansard_record::{Record, RecordConfig};
 use hansard_runtime::{SeededEntropy, drain::drain};
 use hansard_webhooks::{Counters, Http, Post, Reply, Seams, Webhooks, WebhooksConfig};
-use rand::{Rng, rngs::StdRng};
+use rand::{RngExt, rngs::StdRng};
 use tokio::{
     sync::{mpsc, oneshot},
     time::sleep,

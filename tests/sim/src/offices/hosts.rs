@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use hansard_client::{Client, ClientError, Config};
-use rand::{Rng, rngs::StdRng};
+use rand::{RngExt, rngs::StdRng};
 use turmoil::Sim;
 
 use super::{diary::Diary, story::Story};

@@ -14,7 +14,7 @@ use hansard_client::{
         read_as_of_request::Read,
     },
 };
-use rand::{Rng, rngs::StdRng};
+use rand::{RngExt, rngs::StdRng};
 use tokio::time::{Instant, sleep, timeout};
 
 use super::{

@@ -9,7 +9,7 @@ use hansard_domain::placement::REPLICAS;
 use hansard_domain::{ShardId, office};
 use hansard_node::raft::voters_of;
 use hansard_storage::Store;
-use rand::{Rng, rngs::StdRng, seq::IndexedRandom};
+use rand::{RngExt, rngs::StdRng, seq::IndexedRandom};
 
 use super::{
     diary::{Diary, MAIN_ROOMS},

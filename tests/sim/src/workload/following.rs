@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use hansard_client::{Item, Start};
-use rand::{Rng, rngs::StdRng};
+use rand::{RngExt, rngs::StdRng};
 use tokio::time::{Instant, sleep, timeout};
 
 use super::connect;

@@ -9,7 +9,7 @@ use hansard_client::{
         RemoveMemberRequest, RemoveMemberResponse, Role,
     },
 };
-use rand::{Rng, seq::IndexedRandom};
+use rand::{RngExt, seq::IndexedRandom};
 use tokio::time::{Instant, error::Elapsed, timeout_at};
 
 use super::{Person, judge};

@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use hansard_client::ClientError;
-use rand::Rng;
+use rand::RngExt;
 
 use super::Person;
 use crate::{

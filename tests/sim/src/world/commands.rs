@@ -10,7 +10,7 @@ use hansard_domain::{
     NodeId,
     meta::{MetaView, NodeState},
 };
-use rand::{Rng, rngs::StdRng, seq::IteratorRandom};
+use rand::{RngExt, rngs::StdRng, seq::IteratorRandom};
 
 /// A call of `ClusterService`. Each variant has the name of its method.
 #[derive(Clone, Debug)]

@@ -12,7 +12,7 @@ mod repairs;
 use std::time::Duration;
 
 use anyhow::Result;
-use rand::{Rng, seq::IndexedRandom};
+use rand::{RngExt, seq::IndexedRandom};
 
 use self::{hosts::Shared, play::Play};
 use crate::{

@@ -15,7 +15,7 @@ use hansard_domain::{
         survival::{self, Cost},
     },
 };
-use rand::{Rng, rngs::StdRng, seq::IteratorRandom};
+use rand::{RngExt, rngs::StdRng, seq::IteratorRandom};
 
 use super::{
     commands::Command,

@@ -70,7 +70,7 @@ fn signing_key(hook: &Hook) -> Vec<u8> {
 
 fn is_signed_by(delivery: &Delivery, hook: &Hook) -> bool {
     let signed = [delivery.header("webhook-id"), delivery.header("webhook-timestamp"), &delivery.body].join(".");
-    let key = EncodingKey::from_secret(&signing_key(hook));
+    let key = EncodingKey::from_secret(&signing_key(hook)).unwrap();
     let mac = jsonwebtoken::crypto::sign(signed.as_bytes(), &key, Algorithm::HS256).unwrap();
     let mac = BASE64.encode(&BASE64URL_NOPAD.decode(mac.as_bytes()).unwrap());
     delivery.header("webhook-signature") == format!("v1,{mac}")

@@ -2,7 +2,7 @@
 
 use hansard_client::v1::{ImportItem, ImportItemKind};
 use hansard_domain::{Kind, RequestId};
-use rand::{Rng, rngs::StdRng, seq::IndexedRandom};
+use rand::{RngExt, rngs::StdRng, seq::IndexedRandom};
 
 use super::notes::{Expected, LINK_MARKER};
 use crate::{content::pages::HOST, evidence::Origin, os::EPOCH_S};

@@ -15,7 +15,7 @@ use hansard_client::{
         ImportedUser, Role, Visibility,
     },
 };
-use rand::{Rng, SeedableRng, rngs::StdRng};
+use rand::{RngExt, SeedableRng, rngs::StdRng};
 use tokio::time::{sleep, timeout};
 
 use self::{

@@ -18,7 +18,8 @@ fn admitted_by_jitsi(url: &str) -> Value {
     rules.set_required_spec_claims(&["iss", "aud", "sub", "exp"]);
     rules.set_issuer(&["chat"]);
     rules.set_audience(&["chat"]);
-    let (token, key) = (token.strip_suffix("#config.a=1").unwrap(), DecodingKey::from_secret(SECRET.as_bytes()));
+    let (token, key) =
+        (token.strip_suffix("#config.a=1").unwrap(), DecodingKey::from_secret(SECRET.as_bytes()).unwrap());
     let claims: Value = jsonwebtoken::decode(token, &key, &rules).unwrap().claims;
     assert_eq!(claims["room"], meeting.to_lowercase());
     claims
