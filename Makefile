@@ -98,8 +98,8 @@ sdk-packages: $(if $(HANSARD),,build) ## Build the Python wheel and the npm tarb
 lint: deps-test ## Check formatting, types, lints, licences, manifests, the manual and the built web client
 	@$(ENV) && exec scripts/suites.py make lint
 
-gen: deps ## Regenerate the protobuf code, the reference pages of the manual, and the Helm chart
-	@$(ENV) && HANSARD_GEN=1 scripts/cargo.sh test --test generated --test protocol_doc
+gen: deps ## Regenerate the reference pages of the manual, the OpenAPI description and the Helm chart
+	@$(ENV) && HANSARD_GEN=1 scripts/cargo.sh test --test protocol_doc
 	@scripts/deps.sh sdk && scripts/openapi/generate.py
 	@$(ENV) && HANSARD_GEN=1 scripts/cargo.sh test --bin hansard up_to_date
 	@deploy/helm/render.sh

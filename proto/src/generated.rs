@@ -4,18 +4,18 @@
 
 pub mod google {
     pub mod rpc {
-        include!("gen/google.rpc.rs");
+        include!(concat!(env!("OUT_DIR"), "/google.rpc.rs"));
     }
 }
 
 pub mod hansard {
     pub mod v1 {
-        include!("gen/hansard.v1.rs");
+        include!(concat!(env!("OUT_DIR"), "/hansard.v1.rs"));
     }
 
     pub mod cluster {
         pub mod v1 {
-            include!("gen/hansard.cluster.v1.rs");
+            include!(concat!(env!("OUT_DIR"), "/hansard.cluster.v1.rs"));
         }
     }
 }

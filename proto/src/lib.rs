@@ -1,8 +1,7 @@
 //! The wire protocol between clients, routers and nodes.
 //!
-//! `proto/` holds the `.proto` files, and `src/gen` the code generated from them. `tests/generated.rs` checks that the
-//! two match. Wire types stay in the crates that do networking: [`convert`] maps them to and from the types of
-//! `hansard-domain`.
+//! `proto/` holds the `.proto` files, from which `build.rs` generates the wire types. These stay in the crates that do
+//! networking: [`convert`] maps them to and from the types of `hansard-domain`.
 
 mod frame_ids;
 mod generated;
@@ -29,7 +28,7 @@ pub use generated::hansard::v1;
 
 /// The import path and the text of each `.proto` file from which clients are generated: the package `hansard.v1` and
 /// all its imports.
-pub const SOURCES: &[(&str, &str)] = include!("gen/sources.rs");
+pub const SOURCES: &[(&str, &str)] = include!(concat!(env!("OUT_DIR"), "/sources.rs"));
 
 /// Messages inside the cluster; clients never see them.
 pub mod cluster {

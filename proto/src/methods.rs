@@ -275,7 +275,7 @@ pub trait Unary: Message + Name + Default + Clone + 'static {
     const PATH: &'static str;
 }
 
-include!("gen/unary.rs");
+include!(concat!(env!("OUT_DIR"), "/unary.rs"));
 
 /// A row of the method table.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]

@@ -8,11 +8,10 @@ use prost_types::FileDescriptorSet;
 
 /// A `FileDescriptorSet` of every `.proto` file and its imports, `google/rpc` and the well-known types included. gRPC
 /// reflection serves it too.
-pub const FILE_DESCRIPTOR_SET: &[u8] = include_bytes!("gen/descriptors.bin");
+pub const FILE_DESCRIPTOR_SET: &[u8] = include_bytes!(concat!(env!("OUT_DIR"), "/descriptors.bin"));
 
-static POOL: LazyLock<DescriptorPool> = LazyLock::new(|| {
-    DescriptorPool::decode(FILE_DESCRIPTOR_SET).expect("tests/generated.rs keeps descriptors.bin valid")
-});
+static POOL: LazyLock<DescriptorPool> =
+    LazyLock::new(|| DescriptorPool::decode(FILE_DESCRIPTOR_SET).expect("the build script writes valid descriptors"));
 
 /// Returns the descriptor pool, which is built on first use (in about a millisecond).
 pub fn pool() -> &'static DescriptorPool {
@@ -22,8 +21,7 @@ pub fn pool() -> &'static DescriptorPool {
 /// Returns an encoded `FileDescriptorSet` of the public API and its imports, without cluster-internal files or
 /// comments.
 pub fn public() -> Vec<u8> {
-    let mut set =
-        FileDescriptorSet::decode(FILE_DESCRIPTOR_SET).expect("tests/generated.rs keeps descriptors.bin valid");
+    let mut set = FileDescriptorSet::decode(FILE_DESCRIPTOR_SET).expect("the build script writes valid descriptors");
     set.file.retain(|file| !file.package().starts_with("hansard.cluster"));
     set.encode_to_vec()
 }
