@@ -16,8 +16,9 @@ SDKS := python typescript
 help: ## List the targets
 	@awk -F ':.*## ' '/^[a-z0-9-]+:.*## / { gsub(/ [|] /, sprintf("\n%22s", ""), $$2); printf "  make %-12s %s\n", $$1, $$2 }' Makefile
 
-deps: ## Install missing build dependencies
+deps: ## Install missing build dependencies, and let plain cargo use the system's RocksDB
 	@scripts/deps.sh build
+	@scripts/configure_cargo.sh
 
 deps-test: ## Install test dependencies, so that `make test-all` needs neither root nor network access
 	@scripts/deps.sh build test
