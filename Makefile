@@ -8,7 +8,7 @@ SHELL := /bin/bash
 
 export ROCKSDB ?= system
 ENV := source scripts/env.sh
-PROGRAMS := $${CARGO_TARGET_DIR:-target}/release
+PROGRAMS := $${CARGO_TARGET_DIR:-target}/local
 SDKS := python typescript
 
 .PHONY: help deps deps-test deps-faults build dist up test test-all faults nightly bench instructions properties fuzz sim seeded-bugs failpoints chaos upgrade k8s-test packages sdk-packages lint gen docs web fmt env
@@ -31,6 +31,7 @@ deps-faults: ## Install the dependencies of `make faults`
 
 build: deps ## Build target/release/hansard for local use
 	@scripts/cargo.sh build --bin hansard
+	@$(ENV) && mkdir -p "$(PROGRAMS)/../release" && ln -sf ../local/hansard "$(PROGRAMS)/../release/hansard"
 
 dist: export ROCKSDB = bundled
 dist: deps ## Build the optimised production binary, target/dist/hansard (about an hour at first)

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Runs cargo for the local build, which `make up`, the tests and the lints share:
+# Runs cargo with the profile `local`, which `make up`, the tests and the lints share:
 #
 #   scripts/cargo.sh build --bin hansard
 #   scripts/cargo.sh test --test binary --test system backup::
@@ -10,13 +10,13 @@ cd "$(dirname "$0")/.."
 source scripts/env.sh
 
 # Tests have the paths of the checkout and of the target directory compiled in, and cargo does not notice when either
-# changes. In that case, make it recompile the workspace's crates. Dependencies are kept.
-target=${CARGO_BUILD_BUILD_DIR:-${CARGO_TARGET_DIR:-target}}
+# changes. In that case, clean the workspace's crates. Dependencies are kept.
+target=${CARGO_TARGET_DIR:-target}
 mkdir -p "$target"
 target=$(cd "$target" && pwd -P)
 location="$(pwd -P) $target"
 if [ "$(cat "$target/location" 2>/dev/null)" != "$location" ]; then
-    rm -rf "$target"/release/.fingerprint/{hansard,xtask}-*
+    [ ! -d "$target/local" ] || cargo clean --quiet --locked --workspace --profile local
     echo "$location" >"$target/location"
 fi
 
@@ -25,4 +25,6 @@ shift
 # Cargo enables the features of dev-dependencies only if a test is among the targets, so add the small test `tidy`.
 [ "$command" = test ] || set -- --test tidy "$@"
 export NEXT_RUSTC_WRAPPER=${RUSTC_WRAPPER:-} RUSTC_WRAPPER=$PWD/scripts/rustc.sh
-exec cargo --config .cargo/local.toml "$command" --release --locked --workspace --features hansard-cli/failpoints "$@"
+# AWS-LC seeds its generator from the kernel. Measuring CPU jitter as well would slow down the start of every process.
+export AWS_LC_SYS_NO_JITTER_ENTROPY=1
+exec cargo "$command" --profile local --locked --workspace --features hansard-cli/failpoints "$@"

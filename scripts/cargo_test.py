@@ -8,8 +8,8 @@ import tempfile
 import unittest
 
 FILES = {
-    "Cargo.toml": '[package]\nname = "hansard-cli"\nedition = "2024"\n[features]\nfailpoints = []\n[workspace]\n',
-    ".cargo/local.toml": "",
+    "Cargo.toml": '[package]\nname = "hansard-cli"\nedition = "2024"\n[features]\nfailpoints = []\n[workspace]\n'
+    '[profile.local]\ninherits = "release"\n',
     "tests/tidy.rs": '#[test] fn checkout_exists() { assert!(std::fs::exists(env!("CARGO_MANIFEST_DIR")).unwrap()) }',
 }
 

@@ -4,7 +4,7 @@
 set -euo pipefail
 
 scripts/cargo.sh build --bin hansard --bin hansard-chaos
-programs="${CARGO_TARGET_DIR:-target}/release"
+programs="${CARGO_TARGET_DIR:-target}/local"
 # Generous timeouts in seconds: for the cluster to start and install a fault, and for a run to heal, check and exit.
 output_timeout=180 exit_timeout=120
 directory=$(mktemp -d /var/tmp/hansard-chaos-signals.XXXXXX)

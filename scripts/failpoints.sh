@@ -9,5 +9,5 @@
 set -euo pipefail
 
 scripts/cargo.sh build --bin hansard --bin hansard-chaos --bin hansard-failpoints
-programs=${CARGO_TARGET_DIR:-target}/release
+programs=${CARGO_TARGET_DIR:-target}/local
 exec "$programs/hansard-failpoints" --hansard "$programs/hansard" --chaos "$programs/hansard-chaos"

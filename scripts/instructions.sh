@@ -3,4 +3,4 @@
 set -euo pipefail
 
 scripts/cargo.sh build --bin hansard-instructions
-exec "${CARGO_TARGET_DIR:-target}/release/hansard-instructions" "$@"
+exec "${CARGO_TARGET_DIR:-target}/local/hansard-instructions" "$@"

@@ -1,9 +1,5 @@
 #!/usr/bin/env bash
-# Runs clippy on all targets. Expects scripts/env.sh.
+# Runs clippy on all targets. It shares the compiled build scripts and macros with the local build.
 set -euo pipefail
 
-# Share compiled dependencies with other builds, but put the empty binaries from clippy.sh in a separate directory.
-export CARGO_BUILD_BUILD_DIR="${CARGO_TARGET_DIR:-$PWD/target}"
-export CARGO_TARGET_DIR="$CARGO_BUILD_BUILD_DIR/lint"
-RUSTC_WORKSPACE_WRAPPER=$PWD/scripts/clippy.sh scripts/cargo.sh build --all-targets --keep-going
-echo "lint: clean"
+exec "$(dirname "$0")/cargo.sh" clippy --all-targets --keep-going -- -D warnings

@@ -38,7 +38,7 @@ class Job:
     def shell(cls, suite: Suite) -> Job:
         """Returns the job that runs a suite's shell command."""
         command = ["bash", "-euo", "pipefail", "-c", suite.run]
-        return cls(suite.name, suite, command, variables={"programs": str(TARGET / "release"), "TEST_EVENTS": "1"})
+        return cls(suite.name, suite, command, variables={"programs": str(TARGET / "local"), "TEST_EVENTS": "1"})
 
     def in_background(self) -> Job:
         """Returns this job with the lowest priority, and with a temporary directory that outlasts other stages."""
