@@ -1,6 +1,7 @@
 #!/usr/bin/env -S python3 -B
 """Measures whether the work per message stays flat as a cluster grows, and prints the table of
-docs/load-test/scaling.md. Run it on an otherwise idle machine. All processes run on this machine, over loopback.
+docs/load-test/benchmarks.md#measure-scaling. Run it on an otherwise idle machine.
+All processes run on this machine, over loopback.
 
 Usage: scripts/scaling.py HANSARD. Exits with status 1 if a figure misses its target. Environment variables:
 - SECONDS_EACH=20: the duration of each load. Each idle run takes half as long.

@@ -1,5 +1,5 @@
 //! Keeps changes whose ack was provisional, and sends them again if a failover loses them. See
-//! docs/operate/offices/durability.md.
+//! docs/operate/offices/set-homes.md#final-and-provisional-acks.
 
 use std::{
     collections::BTreeMap,

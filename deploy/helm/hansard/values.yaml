@@ -38,7 +38,7 @@ routers:
     limits: {memory: 2Gi}
   # Settings of `hansard router`, which override the pod's defaults. By default, routers verify tokens with `jwks.json`
   # from the Secret hansard-jwks. That Secret is not needed with HANSARD_JWKS, HANSARD_OIDC_CLIENT_ID, HANSARD_LDAP_URLS
-  # or HANSARD_PASSWORDS. See docs/operate/kubernetes-sign-in.md.
+  # or HANSARD_PASSWORDS. See docs/operate/install-kubernetes.md#configure-sign-in.
   settings:
     HANSARD_NODES: hansard-node-0.hansard-node:7400,hansard-node-1.hansard-node:7400,hansard-node-2.hansard-node:7400
     HANSARD_ISSUER: https://login.example.com
@@ -60,7 +60,7 @@ routers:
   egress: []
 
 # Scheduling and extra egress rules for all workers: backups, files, virus scanning, search, notifications and webhooks.
-# Each worker's `parts` divides its work among that many pods. See docs/operate/worker-parts.md.
+# Each worker's `parts` divides its work among that many pods. See docs/operate/workers.md#run-a-worker-in-parts.
 workers:
   # The workers' site. Required if their certificate names an office.
   site: ""
@@ -71,7 +71,7 @@ workers:
 
 # Serves all clients at one host name through the Gateway API. An empty host disables it. With a gateway or an ingress,
 # routers serve plaintext, and accept clients only from `ingressNamespace`. Set HANSARD_TRUSTED_PROXIES in
-# `routers.settings` to the network of its pods. See docs/operate/kubernetes-ingress.md.
+# `routers.settings` to the network of its pods. See docs/operate/install-kubernetes.md#expose-the-routers.
 gateway:
   host: ""
   className: ""

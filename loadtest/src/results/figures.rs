@@ -1,4 +1,5 @@
-//! The results of a run, as serialised to JSON. The field names are stable, and documented in docs/load-test/output.md.
+//! The results of a run, as serialised to JSON. The field names are stable, and documented in
+//! docs/load-test/results.md.
 
 use std::{cmp::Reverse, collections::BTreeMap};
 

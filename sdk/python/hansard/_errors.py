@@ -7,7 +7,7 @@ from google.rpc import code_pb2
 from google.rpc.error_details_pb2 import ErrorInfo, RetryInfo
 from google.rpc.status_pb2 import Status
 
-# After these codes, the request may or may not have taken effect. See docs/integrate/retries.md.
+# After these codes, the request may or may not have taken effect. See docs/integrate/errors.md.
 UNKNOWN_OUTCOME_CODES = frozenset(
     {
         code_pb2.ABORTED,

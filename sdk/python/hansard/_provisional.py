@@ -1,6 +1,7 @@
 """Keeps changes whose ack was provisional, and resends them if a forced failover loses them.
 
-See docs/operate/offices/durability.md. A failover never reuses a seq, so a room and a seq identify a change.
+See docs/operate/offices/set-homes.md#final-and-provisional-acks.
+A failover never reuses a seq, so a room and a seq identify a change.
 """
 
 import asyncio

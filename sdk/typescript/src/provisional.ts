@@ -1,5 +1,5 @@
 // Keeps changes whose ack was provisional, and resends them if a forced failover loses them. A failover never reuses a
-// seq, so a room and a seq identify a change. See docs/operate/offices/durability.md.
+// seq, so a room and a seq identify a change. See docs/operate/offices/set-homes.md#final-and-provisional-acks.
 import {
   type DescMessage,
   fromBinary,

@@ -1,5 +1,5 @@
 # Enables file attachments, which a bundled clamd scans before users can open them. Set the file store in the ConfigMap
-# hansard-scan. See docs/operate/kubernetes-components.md.
+# hansard-scan. See docs/operate/workers.md#on-kubernetes.
 apiVersion: kustomize.config.k8s.io/v1alpha1
 kind: Component
 components:

@@ -1,6 +1,6 @@
 # Enables file attachments without virus scanning. For scanning, use `antivirus` or `icap` instead. Set the file store
 # in settings.yaml, and put the bucket's credentials in the Secret hansard-files-keys. See
-# docs/operate/kubernetes-components.md.
+# docs/operate/workers.md#on-kubernetes.
 apiVersion: kustomize.config.k8s.io/v1alpha1
 kind: Component
 resources:

@@ -1,7 +1,8 @@
 # Encrypts the nodes' data at rest with the key in the Secret hansard-cluster-key:
 #   hansard key make cluster.key
 #   kubectl -n hansard create secret generic hansard-cluster-key --from-file=cluster.key
-# Make an escrow copy first: without the key, the data is unreadable. See docs/operate/enable-encryption.md.
+# Make an escrow copy first: without the key, the data is unreadable.
+# See docs/operate/encryption.md#enable-encryption-at-rest.
 apiVersion: kustomize.config.k8s.io/v1alpha1
 kind: Component
 patches:

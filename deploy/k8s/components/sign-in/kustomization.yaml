@@ -1,6 +1,6 @@
 # Enables sign-in with OIDC, LDAP or Hansard passwords, without `jwks.json`. Put HANSARD_OIDC_CLIENT_SECRET and
 # HANSARD_LDAP_PASSWORD in the Secret hansard-sign-in. Its keys are also mounted as files in /etc/hansard/sign-in, so it
-# can hold a CA for HANSARD_JWKS_CA or HANSARD_LDAP_CA. See docs/operate/kubernetes-sign-in.md.
+# can hold a CA for HANSARD_JWKS_CA or HANSARD_LDAP_CA. See docs/operate/install-kubernetes.md#configure-sign-in.
 apiVersion: kustomize.config.k8s.io/v1alpha1
 kind: Component
 resources:

@@ -7,7 +7,7 @@ use hansard_antivirus::fuzzing::is_plainly_packed;
 use crate::target::{Handled, Target, Verdict};
 
 pub(super) const TARGETS: [Target; 1] = [Target::new("files/containers", samples, containers)
-    // A header of a few bytes may ask for a dictionary, up to the 80 MiB that docs/administer/unscannable-files.md
+    // A header of a few bytes may ask for a dictionary, up to the 80 MiB that docs/administer/virus-scanning.md
     // states.
     .allowed(81 << 20, 64)];
 
