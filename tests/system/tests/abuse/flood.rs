@@ -16,7 +16,7 @@ use crate::{
 const SESSIONS: usize = 64;
 /// The maximum number of requests in flight per session.
 const MAX_IN_FLIGHT: usize = 256;
-/// Slots of the table that maps rooms to shards; see docs/integrate/protocol.md and ARCHITECTURE.md.
+/// Slots of the table that maps rooms to shards; see docs/contribute/data-model.md#ids-and-placement.
 const SLOTS: usize = 4_096;
 
 /// Floods a room in the honest users' shard from many sessions of one valid token. Only the flooder may be refused: the
