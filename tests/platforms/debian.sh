@@ -45,7 +45,7 @@ make)
     start='make up'
     ;;
 cargo)
-    as tester 'cargo build && cargo install --locked --debug --path cli'
+    as tester 'export ROCKSDB_COMPILE=1 && cargo build && cargo install --locked --debug --path cli'
     start='~/.cargo/bin/hansard dev'
     ;;
 *) echo "debian.sh: the mode must be make or cargo" >&2 && exit 2 ;;

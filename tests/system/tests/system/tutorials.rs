@@ -165,9 +165,10 @@ fn first_change_tutorial_matches_the_source() {
                 let error = String::from_utf8_lossy(&output.stderr);
                 assert!(!output.status.success() && error.contains(between(&page, "fails with `", "`")), "{error}");
             }
-            [script, "only", prefix] => {
-                assert!(read(script).contains(" only PREFIX"), "{line}");
-                assert_eq!(format!("{}tests.rs", prefix.replace("/unit::", "/src/").replace("::", "/")), tests);
+            ["cargo", "test", "-p", package, "--lib", module] => {
+                let (folder, file) = tests.split_once("/src/").unwrap();
+                assert!(read(&format!("{folder}/Cargo.toml")).contains(&format!("name = \"{package}\"")), "{line}");
+                assert_eq!(format!("{}tests.rs", module.replace("::", "/")), file);
             }
             ["git", "grep", .., folder] => {
                 assert!(source.starts_with(*folder) && read(source).contains(between(line, "'", "'")), "{line}");
