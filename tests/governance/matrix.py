@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Runs each user-content field against each guard on a real cluster. See docs/contribute/governance-tests.md."""
+"""Runs each user-content field against each guard on a real cluster. See docs/contribute/integration-tests.md."""
 
 import argparse
 import collections

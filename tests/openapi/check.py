@@ -1,6 +1,6 @@
 """Validates the OpenAPI description that routers serve, and tests a cluster against it with Schemathesis.
 
-Run it with the Python of `scripts/tools.sh openapi`. docs/contribute/openapi-tests.md describes the test.
+Run it with the Python of `scripts/tools.sh openapi`. docs/contribute/integration-tests.md#openapi-tests describes the test.
 """
 
 import argparse
