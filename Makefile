@@ -31,14 +31,13 @@ deps-faults: ## Install the dependencies of `make faults`
 
 build: deps ## Build target/release/hansard for local use
 	@scripts/cargo.sh build --bin hansard
-	@$(ENV) && mkdir -p "$(PROGRAMS)/../release" && ln -sf ../local/hansard "$(PROGRAMS)/../release/hansard"
 
 dist: export ROCKSDB = bundled
 dist: deps ## Build the optimised production binary, target/dist/hansard (about an hour at first)
 	@$(ENV) && cargo build --profile dist --locked -p hansard-cli
 
 up: build ## Build and run a local cluster of 3 nodes and 2 routers in ./data; Ctrl-C stops it
-	@$(ENV) && exec "$(PROGRAMS)/hansard" dev --data ./data
+	@$(ENV) && exec "$${CARGO_TARGET_DIR:-target}/release/hansard" dev --data ./data
 
 test: $(if $(WITH),deps-test) ## Run the unit tests, a few simulation seeds and basic cluster tests | WITH="lint faults" adds those stages and `make test-all`
 	@scripts/deps.sh build python

@@ -27,4 +27,10 @@ shift
 export NEXT_RUSTC_WRAPPER=${RUSTC_WRAPPER:-} RUSTC_WRAPPER=$PWD/scripts/rustc.sh
 # AWS-LC seeds its generator from the kernel. Measuring CPU jitter as well would slow down the start of every process.
 export AWS_LC_SYS_NO_JITTER_ENTROPY=1
-exec cargo "$command" --profile local --locked --workspace --features hansard-cli/failpoints "$@"
+cargo "$command" --profile local --locked --workspace --features hansard-cli/failpoints "$@"
+
+# The manual and users' scripts expect the binary here. It is a hard link, so that the binary reports this path.
+if [ "$command" = build ] && [ -e "$target/local/hansard" ] && [ ! "$target/local/hansard" -ef "$target/release/hansard" ]; then
+    mkdir -p "$target/release"
+    ln -f "$target/local/hansard" "$target/release/hansard"
+fi
