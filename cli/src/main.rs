@@ -11,7 +11,6 @@ mod export;
 mod import;
 mod local_node;
 mod lookup;
-mod os;
 mod output;
 mod pages;
 mod parse;
@@ -42,7 +41,7 @@ fn main() -> ExitCode {
         Ok(exit) => exit.into(),
         Err(error) if error.is::<print::ReaderGone>() => Exit::Ok.into(),
         Err(error) => {
-            let exit = Exit::of(&error);
+            let exit = exit::exit_code(&error);
             eprintln!("hansard: {error:#}");
             if let Some(advice) = client::advice(&error) {
                 eprintln!("  {advice}");

@@ -7,6 +7,7 @@ use std::path::{Path, PathBuf};
 use anyhow::{Context, Result};
 use chrono::Utc;
 use clap::Args;
+use hansard_command::descriptors;
 use hansard_domain::meta::NodeState;
 use hansard_domain::{ClusterId, ShardId};
 use hansard_node::NodeConfig;
@@ -21,7 +22,6 @@ use super::recovery_share::Share;
 use super::restore::{discard, refusal};
 use super::{Operators, print_next_steps, warn_if_in_future};
 use crate::exit::{Exit, Failure};
-use crate::os::descriptors;
 use crate::output::{print, render};
 use crate::settings::node::OfflineNodeArgs;
 

@@ -4,12 +4,12 @@ use std::path::PathBuf;
 
 use anyhow::{Context, Result};
 use clap::Args;
+use hansard_command::descriptors;
 use hansard_node::rebuild::{LostChange, OfficeRecovery, SurvivingData};
 use hansard_runtime::net::Tls;
 use tokio::task::block_in_place;
 
 use crate::exit::{Exit, Failure};
-use crate::os::descriptors;
 use crate::output::{print, render};
 use crate::settings::node::OfflineNodeArgs;
 

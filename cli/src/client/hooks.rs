@@ -4,12 +4,13 @@ use anyhow::Result;
 use clap::{Args, Subcommand};
 use hansard_client::v1::{CreateHookRequest, Hook, HookFailure, HookFailureCode, HookKind, HookState};
 use hansard_client::{Client, ClientError, HookSecret};
+use hansard_command::text::normalized;
 use serde_json::json;
 
 use super::advice::{CreatorOnly, NewSecret};
 use crate::connect::{ConnectArgs, RetryArgs};
 use crate::exit::Failure;
-use crate::lookup::people::{NameCache, is_id, normalized};
+use crate::lookup::people::{NameCache, is_id};
 use crate::lookup::rooms::room_id;
 use crate::output::{Output, print, render};
 
@@ -368,7 +369,9 @@ mod tests {
             ..Hook::default()
         };
         let hooks = vec![hook(&first, "CI", ""), hook(&second, "CI", "deploy"), hook("c", &first, "")];
-        let picked = |wanted: &str| pick(hooks.clone(), wanted).map(|hook| hook.id).map_err(|no| Exit::of(&no.into()));
+        let picked = |wanted: &str| {
+            pick(hooks.clone(), wanted).map(|hook| hook.id).map_err(|no| crate::exit::exit_code(&no.into()))
+        };
         assert_eq!(picked(&first), Ok(first.clone()));
         assert_eq!(picked("/deploy"), Ok(second.clone()));
         assert_eq!(picked("CI"), Err(Exit::Usage));

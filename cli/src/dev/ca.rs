@@ -2,13 +2,13 @@
 //! their roles to each other.
 
 use anyhow::{Context, Result};
+use hansard_command::files;
 use hansard_runtime::net::{Role, office_name};
 use rcgen::{
     BasicConstraints, CertificateParams, DnType, ExtendedKeyUsagePurpose, IsCa, Issuer, KeyPair, KeyUsagePurpose,
 };
 
 use super::layout::Layout;
-use crate::os::files;
 
 pub(crate) struct Ca {
     issuer: Issuer<'static, KeyPair>,

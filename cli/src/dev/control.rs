@@ -168,7 +168,7 @@ async fn send_request(layout: &Layout, request: &Request) -> Result<Response> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::os::files;
+    use hansard_command::files;
 
     #[tokio::test]
     async fn control_requests_work_with_long_data_directory_path() {

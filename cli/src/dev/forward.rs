@@ -7,11 +7,11 @@ use std::time::Duration;
 
 use anyhow::{Context, Result};
 use clap::Args;
+use hansard_command::descriptors;
 use tokio::net::{TcpListener, TcpStream};
 use tokio::sync::Semaphore;
 
 use super::plan::Plan;
-use crate::os::descriptors;
 
 /// The default ports of a router.
 const GRPC_PORT: u16 = 7500;

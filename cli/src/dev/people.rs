@@ -7,14 +7,14 @@ use std::time::Duration;
 
 use anyhow::Result;
 use hansard_client::{Client, Config};
+use hansard_command::files;
+use hansard_command::text::normalized;
 use hansard_runtime::text;
 
 use super::demo::{self, OFFICES, OPERATORS};
 use super::layout::Layout;
 use super::ports::Ports;
 use crate::exit::Failure;
-use crate::lookup::people::normalized;
-use crate::os::files;
 use crate::output::print::shell_word;
 use crate::signing::{AUDIENCE, DEV_ISSUER, Grant, SigningKey, check_subject, issue, now_s};
 

@@ -6,13 +6,13 @@ use std::path::Path;
 use std::sync::Arc;
 
 use anyhow::Result;
+use hansard_command::files;
 use hansard_runtime::net::Role;
 
 use super::ca::Ca;
 use super::demo::{OFFICES, PEOPLE};
 use super::layout::Layout;
 use super::{people, ports};
-use crate::os::files;
 use crate::signing::{AUDIENCE, DEV_ISSUER};
 use crate::tools::key;
 

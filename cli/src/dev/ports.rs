@@ -4,9 +4,9 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::net::{Ipv4Addr, TcpListener, UdpSocket};
 
 use anyhow::{Context, Result, bail};
+use hansard_command::files;
 
 use super::layout::Layout;
-use crate::os::files;
 
 /// Port numbers, keyed by process name and then by listener name.
 pub(crate) type Ports = BTreeMap<String, BTreeMap<String, u16>>;

@@ -7,6 +7,7 @@ use std::time::Duration;
 use anyhow::{Context, Result};
 use hansard_client::v1::RoomFilter;
 use hansard_client::{Client, Config};
+use hansard_command::files;
 use serde::Serialize;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::TcpStream;
@@ -15,7 +16,6 @@ use super::layout::Layout;
 use super::people;
 use super::plan::Plan;
 use crate::lookup::rooms::rooms;
-use crate::os::files;
 use crate::signing::{AUDIENCE, DEV_ISSUER};
 
 pub(super) const POLL_INTERVAL: Duration = Duration::from_millis(50);

@@ -9,6 +9,7 @@ use std::time::{Duration, Instant};
 use anyhow::{Context, Result, bail};
 use clap::Args;
 use futures_util::FutureExt;
+use hansard_command::{files, parent};
 use hansard_runtime::stop_signal;
 
 use super::ca::Ca;
@@ -22,7 +23,6 @@ use super::ready::{ClusterInfo, LoadTestEntry};
 use super::supervisor::{Event, ReplySender, Supervisor};
 use super::{people, process, ready, screen};
 use crate::exit::Failure;
-use crate::os::{files, parent};
 use crate::tools::key;
 
 /// How long the cluster may take to become ready, including the replay of a long log.

@@ -5,6 +5,7 @@ use std::process::ExitStatus;
 use std::time::Duration;
 
 use anyhow::{Context, Result};
+use hansard_command::files;
 use hansard_runtime::net::Role;
 use tokio::sync::{mpsc, oneshot};
 use tokio::time::Instant;
@@ -13,7 +14,6 @@ use super::layout::Layout;
 use super::plan::{Plan, Server};
 use super::process::{self, Running};
 use super::ready;
-use crate::os::files;
 
 /// How long a child may drain before it is killed.
 const GRACE_PERIOD: Duration = Duration::from_secs(15);

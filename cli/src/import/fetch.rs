@@ -8,6 +8,7 @@ use std::time::Duration;
 use anyhow::{Context, Result, bail};
 use bytes::Bytes;
 use futures_util::{StreamExt, TryStreamExt, stream};
+use hansard_command::files;
 use hansard_egress::{Access, Client, Limits, Response};
 use hansard_import::{Download, Export, Options, Source};
 use http::{Request, StatusCode, Uri, header};
@@ -16,7 +17,6 @@ use serde::Serialize;
 use super::args::FetchArgs;
 use super::{progress, report, survey};
 use crate::exit::Failure;
-use crate::os::files;
 use crate::output::{Output, print};
 
 /// Each download is held in memory until it is complete.

@@ -5,15 +5,10 @@
 //! existing user's subject or user name takes precedence over `NAME`, so that no bot can make it unusable.
 
 use hansard_client::v1::Person;
-use unicode_normalization::UnicodeNormalization;
+use hansard_command::text::normalized;
 
 /// The maximum number of accounts of each kind that are kept, for an error message.
 const MAX_LISTED: usize = 10;
-
-/// Normalises a name to NFC, because Unicode can encode ë as one character or as an e and a combining mark.
-pub(crate) fn normalized(name: &str) -> String {
-    name.nfc().collect()
-}
 
 /// What a command's argument may refer to.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]

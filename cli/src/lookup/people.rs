@@ -10,9 +10,9 @@ use hansard_client::{
     Client,
     v1::{Event, Person},
 };
+use hansard_command::text::normalized;
 use hansard_domain::{Refusal, limits::MAX_NAME_BYTES};
 
-pub(crate) use super::matches::normalized;
 use super::matches::{Expected, Matches, Selection, could_be_subject};
 use super::suggestions::Suggestions;
 use crate::exit::Failure;

@@ -8,8 +8,9 @@ use hansard_client::{
     Client,
     v1::{Room, RoomFilter},
 };
+use hansard_command::text::normalized;
 
-use super::people::{NameCache, is_id, normalized};
+use super::people::{NameCache, is_id};
 use super::suggestions::Suggestions;
 use crate::exit::Failure;
 use crate::output::{render, waiting::waiting_for};
@@ -137,9 +138,9 @@ mod tests {
         assert_eq!(pick("Zoe\u{308}").unwrap(), "c");
         let several = pick("ops").unwrap_err();
         assert!(several.to_string().ends_with("one of these ids: a, b"), "{several}");
-        assert_eq!(Exit::of(&several.into()), Exit::Usage);
+        assert_eq!(crate::exit::exit_code(&several.into()), Exit::Usage);
         let none = pick("genral").unwrap_err();
         assert!(none.to_string().contains("did you mean \"general\"?"), "{none}");
-        assert_eq!(Exit::of(&none.into()), Exit::Refused);
+        assert_eq!(crate::exit::exit_code(&none.into()), Exit::Refused);
     }
 }

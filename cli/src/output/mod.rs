@@ -1,12 +1,11 @@
 //! The terminal output of commands: lines, tables, JSON and progress.
 
 pub(crate) mod csv;
-pub(crate) mod print;
-pub(crate) mod progress;
 pub(crate) mod render;
 pub(crate) mod waiting;
 
 use clap::ValueEnum;
+pub(crate) use hansard_command::{print, progress};
 
 /// The output format.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default, ValueEnum)]

@@ -2,12 +2,13 @@
 
 use std::io::{self, IsTerminal};
 
-use chrono::{DateTime, Local, TimeZone};
 use comfy_table::{Table, presets};
 use hansard_client::{
     Message, Name,
     v1::{Event, File, FileState, HookKind, ReactionCount, Visibility},
 };
+pub(crate) use hansard_command::print::note_incomplete;
+pub(crate) use hansard_command::text::{local_time, may_be_lost, printable, utc_time, zoned_time};
 use hansard_proto::json;
 use prost_types::Timestamp;
 use serde_json::{Map, Value};
@@ -49,18 +50,6 @@ pub(crate) fn table(headers: &[&str], rows: impl IntoIterator<Item = Vec<String>
     line(&lines.join("\n"))
 }
 
-/// Replaces control characters and bidirectional overrides with spaces, so that other users' text cannot manipulate the
-/// terminal.
-pub(crate) fn printable(text: &str) -> String {
-    let tricky = |c: char| c.is_control() || matches!(c, '\u{202a}'..='\u{202e}' | '\u{2066}'..='\u{2069}');
-    text.chars().map(|c| if tricky(c) { ' ' } else { c }).collect()
-}
-
-/// Formats seconds since the Unix epoch as a date and time in the local time zone.
-pub(crate) fn local_time(seconds: i64) -> String {
-    time_at(seconds, &Local)
-}
-
 /// Formats a timestamp as local time for a table cell. Returns an empty string for `None`.
 pub(crate) fn time_cell(time: Option<Timestamp>) -> String {
     time.map_or_else(String::new, |time| local_time(time.seconds))
@@ -69,23 +58,6 @@ pub(crate) fn time_cell(time: Option<Timestamp>) -> String {
 /// Returns the note that a room's data is only current as of the given time, in seconds since the Unix epoch.
 pub(crate) fn as_of(seconds: i64) -> String {
     format!("as of {}: the room's home office is unreachable", local_time(seconds))
-}
-
-/// Formats microseconds since the Unix epoch as UTC, for readers in other time zones.
-pub(crate) fn utc_time(time_us: i64) -> String {
-    let time = DateTime::from_timestamp_micros(time_us);
-    time.map_or_else(|| format!("{time_us} us"), |time| time.format("%Y-%m-%d %H:%M:%S UTC").to_string())
-}
-
-fn time_at<Z: TimeZone<Offset: std::fmt::Display>>(seconds: i64, zone: &Z) -> String {
-    let time = DateTime::from_timestamp(seconds, 0).map(|time| time.with_timezone(zone));
-    time.map_or_else(|| format!("{seconds} s"), |time| time.format("%Y-%m-%d %H:%M:%S").to_string())
-}
-
-/// Formats seconds since the Unix epoch as local time with its offset, so that it can be compared across zones.
-pub(crate) fn zoned_time(seconds: i64) -> String {
-    let time = DateTime::from_timestamp(seconds, 0).map(|time| time.with_timezone(&Local));
-    time.map_or_else(|| format!("{seconds} s"), |time| time.format("%Y-%m-%d %H:%M:%S %:z").to_string())
 }
 
 /// Formats an event as one line: `  17 2026-03-01 12:03:04 alice  hello`. `person` is the name of the user whom the
@@ -213,12 +185,6 @@ pub(crate) fn messenger(source: &str) -> String {
     printable(&letters.next().map(|first| first.to_ascii_uppercase()).into_iter().chain(letters).collect::<String>())
 }
 
-/// Returns the sentence with which every command reports the possible data loss of a failover.
-pub(crate) fn may_be_lost(office: &str, since: &str, until: &str) -> String {
-    let subject = printable(&hansard_domain::restored::failover_subject(office));
-    format!("messages written in {subject} between {since} and {until} may be lost")
-}
-
 /// Returns the start of a message's text, followed by the names of its files and its [`import_note`].
 pub(crate) fn excerpt(event: &Event) -> String {
     let mut text: String = event.text.chars().take(EXCERPT_CHARS).collect();
@@ -316,13 +282,6 @@ fn bold(text: &str) -> String {
     }
 }
 
-/// Prints a note to standard error if a list is incomplete.
-pub(crate) fn note_incomplete(incomplete: bool) {
-    if incomplete {
-        eprintln!("note: the results are incomplete, because an office is unreachable");
-    }
-}
-
 /// Warns that an invitation or reset link to this URL cannot be opened on another machine.
 pub(crate) fn warn_about_local_link(url: &str) {
     if url.starts_with("http://localhost:") {
@@ -368,12 +327,5 @@ mod tests {
         assert_eq!(line("pinned", at(5), &claim), "    0 5 ann pinned 0 (imported from Slack)");
         let edited = Imported { edited: at(6), ..claim };
         assert_eq!(line("message", at(5), &edited), "    0 5 ann  hi (imported from Slack, edited there)");
-    }
-
-    #[test]
-    fn time_is_formatted_in_given_time_zone() {
-        let india = chrono::FixedOffset::east_opt(5 * 3_600 + 1_800).unwrap();
-        assert_eq!(time_at(86_400 + 20 * 3_600 + 4, &india), "1970-01-03 01:30:04");
-        assert_eq!(time_at(i64::MAX, &india), "9223372036854775807 s");
     }
 }

@@ -6,6 +6,8 @@ use std::time::Duration;
 
 use anyhow::{Context, Result};
 use clap::Args;
+use hansard_command::restart::restart;
+use hansard_command::{descriptors, parent};
 use hansard_digest::Counters;
 use hansard_domain::file::NO_SCANNER;
 use hansard_node::{NodeConfig, Seams};
@@ -18,8 +20,6 @@ use tokio::task::JoinHandle;
 use super::node_commands::{self, NodeCommand};
 use crate::exit::Exit;
 use crate::local_node::{requests, status};
-use crate::os::restart::restart;
-use crate::os::{descriptors, parent};
 use crate::settings;
 use crate::settings::node::{NodeSettings, config};
 use crate::settings::table::Flags;

@@ -5,13 +5,13 @@ use std::sync::Arc;
 
 use anyhow::{Context, Result};
 use clap::Args;
+use hansard_command::{descriptors, parent};
 use hansard_router::Seams;
 use hansard_runtime::net::Role;
 use hansard_runtime::telemetry::{self, TelemetryConfig};
 use hansard_runtime::{OsEntropy, SystemClock, panics, stop_signal};
 
 use crate::exit::Exit;
-use crate::os::{descriptors, parent};
 use crate::settings;
 use crate::settings::router::{RouterSettings, config};
 use crate::settings::table::Flags;

@@ -5,11 +5,10 @@ use std::path::Path;
 use anyhow::{Context, Result};
 use aws_lc_rs::digest;
 use data_encoding::BASE64URL_NOPAD;
+use hansard_command::files;
 use hansard_runtime::text;
 use rcgen::{KeyPair, PKCS_ED25519, PublicKeyData};
 use serde_json::{Value, json};
-
-use crate::os::files;
 
 pub(crate) struct SigningKey {
     pair: KeyPair,

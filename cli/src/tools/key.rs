@@ -10,11 +10,11 @@ use aws_lc_rs::pbkdf2::{PBKDF2_HMAC_SHA256, derive};
 use aws_lc_rs::rand;
 use clap::{Args, Subcommand};
 use data_encoding::HEXLOWER;
+use hansard_command::files;
 use hansard_runtime::text;
 use hansard_storage::{ClusterKey, KEY_BYTES, KeyFile, KeySource, Keyring, keys_needed};
 
 use crate::exit::{Exit, Failure};
-use crate::os::files;
 use crate::output::print;
 
 /// The number of PBKDF2 iterations, which makes each passphrase guess take a few tenths of a second.
@@ -103,7 +103,10 @@ pub(crate) fn run(command: KeyCommand) -> Result<Exit> {
         KeyCommand::Escrow(args) => {
             let ring = KeyFile(args.from.clone()).keyring()?;
             let salt: [u8; 16] = random()?;
-            write_new(&args.to, &encrypt_escrow(&ring, passphrase(&args, true)?.as_bytes(), &salt, PBKDF2_ROUNDS))?;
+            files::write_new(
+                &args.to,
+                &encrypt_escrow(&ring, passphrase(&args, true)?.as_bytes(), &salt, PBKDF2_ROUNDS),
+            )?;
             print::line(&format!(
                 "wrote {}; you need this file and the passphrase to restore the keys, so keep both, in separate places",
                 args.to.display()
@@ -113,7 +116,7 @@ pub(crate) fn run(command: KeyCommand) -> Result<Exit> {
             let copy = text::read(&args.from).with_context(|| format!("cannot read {}", args.from.display()))?;
             let ring = decrypt_escrow(&copy, passphrase(&args, false)?.as_bytes())
                 .with_context(|| format!("cannot restore the keys from {}", args.from.display()))?;
-            write_new(&args.to, &ring.text())?;
+            files::write_new(&args.to, &ring.text())?;
             print_encryption_key(&args.to)?;
         }
     }
@@ -122,11 +125,11 @@ pub(crate) fn run(command: KeyCommand) -> Result<Exit> {
 
 /// Creates a key file with a new cluster key.
 pub(crate) fn make(file: &Path) -> Result<()> {
-    write_new(file, &Keyring::new(random_key()?).text())
+    files::write_new(file, &Keyring::new(random_key()?).text())
 }
 
 pub(crate) fn make_vapid(file: &Path) -> Result<()> {
-    write_new(file, &rcgen::KeyPair::generate_for(&rcgen::PKCS_ECDSA_P256_SHA256)?.serialize_pem())
+    files::write_new(file, &rcgen::KeyPair::generate_for(&rcgen::PKCS_ECDSA_P256_SHA256)?.serialize_pem())
 }
 
 fn print_encryption_key(file: &Path) -> Result<()> {
@@ -175,18 +178,6 @@ fn random<const N: usize>() -> Result<[u8; N]> {
     let mut bytes = [0; N];
     rand::fill(&mut bytes).ok().context("the system random number generator failed")?;
     Ok(bytes)
-}
-
-/// Writes a private file. Refuses to overwrite an existing file, which may be the only copy of a key.
-fn write_new(path: &Path, text: &str) -> Result<()> {
-    if path.exists() {
-        let message = format!(
-            "{} already exists; choose another file, or move it away if it is no longer needed",
-            path.display()
-        );
-        return Err(Failure::usage(message).into());
-    }
-    files::write_private(path, text.as_bytes())
 }
 
 fn passphrase(args: &CopyArgs, is_new: bool) -> Result<String> {

@@ -1,10 +1,10 @@
 //! `hansard load`: runs load tests, which use only the SDK.
 
 use anyhow::Result;
+use hansard_command::descriptors;
 use hansard_loadtest::LoadCommand;
 
 use crate::exit::Exit;
-use crate::os::descriptors;
 
 /// Runs a load test on its own thread and runtime. Returns [`Exit::Threshold`] if the test violates a guarantee or
 /// misses a threshold.

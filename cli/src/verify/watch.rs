@@ -418,7 +418,7 @@ mod tests {
         {
             let message = format!("{error:#}");
             assert!(message.starts_with(&format!("shard {SHARD} ")) && message.contains(why), "{message}");
-            assert_eq!(Exit::of(&error), exit, "{message}");
+            assert_eq!(crate::exit::exit_code(&error), exit, "{message}");
         }
     }
 }

@@ -7,7 +7,7 @@ use crate::{finding::Finding, tree::Tree};
 
 /// Each crate, by the last component of its folder, with the workspace crates that it may depend on. Crates under
 /// `tests/` use [`TESTS`] instead.
-const LAYERS: [(&str, &[&str]); 36] = [
+const LAYERS: [(&str, &[&str]); 37] = [
     ("allocator", &[]),
     ("domain", &[]),
     ("failpoint", &[]),
@@ -57,12 +57,14 @@ const LAYERS: [(&str, &[&str]); 36] = [
     ("scan", &["antivirus", "domain", "files", "record", "runtime"]),
     ("search", &["domain", "os", "proto", "record", "runtime"]),
     ("loadtest", &["client", "domain", "proto", "text"]),
+    ("command", &["domain", "runtime"]),
     (
         "cli",
         &[
             "allocator",
             "antivirus",
             "client",
+            "command",
             "digest",
             "domain",
             "egress",
@@ -120,7 +122,11 @@ const EVERY_TEST: &[&str] = &["patience"];
 const RESERVED: [(&str, &[&str], &str); 3] = [
     ("rocksdb", &["storage"], "only storage may use rocksdb, so that the engine can be replaced"),
     ("openraft", &["node"], "node is the sole user of openraft, whose API changes often"),
-    ("anyhow", &["cli", "loadtest", "xtask"], "libraries have typed errors (thiserror)"),
+    (
+        "anyhow",
+        &["cli", "command", "loadtest", "xtask"],
+        "libraries have typed errors (thiserror), unless they implement commands",
+    ),
 ];
 
 /// The only third-party dependencies allowed in the pure crates. Workspace dependencies are checked by `LAYERS`.

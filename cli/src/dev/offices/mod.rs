@@ -13,6 +13,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use anyhow::{Context, Result, bail};
+use hansard_command::files;
 use tokio::sync::Mutex;
 
 use self::links::WanLinks;
@@ -21,7 +22,6 @@ use self::traffic::DemoTraffic;
 use super::demo::{self, OFFICES};
 use super::layout::Layout;
 use super::plan::Plan;
-use crate::os::files;
 
 pub(super) struct Offices {
     pub(super) links: WanLinks,

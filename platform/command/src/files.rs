@@ -7,18 +7,32 @@ use std::path::{Path, PathBuf};
 
 use anyhow::{Context, Result};
 
+use crate::exit::Failure;
+
 /// Writes a file atomically, readable by every user who can access its directory.
-pub(crate) fn write(path: &Path, bytes: &[u8]) -> Result<()> {
+pub fn write(path: &Path, bytes: &[u8]) -> Result<()> {
     replace(path, bytes, 0o644)
 }
 
 /// Writes a file atomically, readable only by its owner.
-pub(crate) fn write_private(path: &Path, bytes: &[u8]) -> Result<()> {
+pub fn write_private(path: &Path, bytes: &[u8]) -> Result<()> {
     replace(path, bytes, 0o600)
 }
 
+/// Writes a private file. Refuses to overwrite an existing file, which may be the only copy of a key.
+pub fn write_new(path: &Path, text: &str) -> Result<()> {
+    if path.exists() {
+        let message = format!(
+            "{} already exists; choose another file, or move it away if it is no longer needed",
+            path.display()
+        );
+        return Err(Failure::usage(message).into());
+    }
+    write_private(path, text.as_bytes())
+}
+
 /// Creates a directory that only its owner can access.
-pub(crate) fn private_directory(path: &Path) -> Result<()> {
+pub fn private_directory(path: &Path) -> Result<()> {
     fs::DirBuilder::new()
         .recursive(true)
         .mode(0o700)

@@ -4,7 +4,7 @@
 use std::io::Read;
 
 /// Returns a receiver that resolves when standard input closes. A dedicated thread waits for that.
-pub(crate) fn exited() -> tokio::sync::oneshot::Receiver<()> {
+pub fn exited() -> tokio::sync::oneshot::Receiver<()> {
     let (sender, receiver) = tokio::sync::oneshot::channel();
     std::thread::spawn(move || {
         wait();
@@ -16,7 +16,7 @@ pub(crate) fn exited() -> tokio::sync::oneshot::Receiver<()> {
 
 /// Makes this process exit as soon as its parent does. It does not drain, because its peers exit with the parent too,
 /// and every Hansard process must tolerate being killed anyway.
-pub(crate) fn exit_with_parent() {
+pub fn exit_with_parent() {
     std::thread::spawn(|| {
         wait();
         std::process::exit(0);

@@ -9,7 +9,7 @@ use tokio::time::timeout;
 const PROGRESS_INTERVAL: Duration = Duration::from_secs(5);
 
 /// Awaits `work`, and prints the result of `progress` every few seconds if standard error is a terminal.
-pub(crate) async fn with_progress<T>(work: impl Future<Output = T>, progress: impl Fn() -> String) -> T {
+pub async fn with_progress<T>(work: impl Future<Output = T>, progress: impl Fn() -> String) -> T {
     let is_terminal = io::stderr().is_terminal();
     let report = || {
         if is_terminal {

@@ -8,7 +8,7 @@ const MAX_DESCRIPTORS: u64 = 1 << 20;
 
 /// Raises the soft limit as far as the system allows, and returns the limit in effect. Many systems start at 1,024,
 /// which a router exhausts with its first thousand users.
-pub(crate) fn raise() -> u64 {
+pub fn raise() -> u64 {
     let Rlimit { current, maximum } = getrlimit(Resource::Nofile);
     let wanted = maximum.unwrap_or(MAX_DESCRIPTORS).min(MAX_DESCRIPTORS);
     let now = current.unwrap_or(u64::MAX);
