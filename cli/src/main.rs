@@ -7,7 +7,6 @@ mod client;
 mod connect;
 mod dev;
 mod exit;
-mod export;
 mod import;
 mod local_node;
 mod lookup;

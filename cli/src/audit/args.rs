@@ -8,8 +8,8 @@ use hansard_client::v1::Look;
 use hansard_export::production;
 use prost_types::Timestamp;
 
-use crate::export::format::FormatName;
 use crate::parse::duration;
+use crate::parse::format::FormatName;
 use crate::parse::timestamp::time;
 
 #[derive(Debug, Subcommand)]

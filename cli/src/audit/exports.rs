@@ -20,8 +20,8 @@ use tokio::io::AsyncWrite;
 
 use super::args::{ExportArgs, ProofArgs};
 use crate::exit::Failure;
-use crate::export::format::formats;
 use crate::output::print;
+use crate::parse::format::formats;
 use crate::verify::proof_extra;
 
 struct RouterCluster<'a>(&'a Client);

@@ -9,11 +9,11 @@ use hansard_domain::ShardId;
 use hansard_export::formats;
 use hansard_export::people::{NAME, People, named_in};
 use hansard_export::{LAYOUT, Manifest, attached, shard_file_path, sums};
+use hansard_exporter::changes::{self, Expected};
+use hansard_exporter::profiles;
 
 use super::report::Report;
 use super::{attachments, legacy};
-use crate::export::changes::{self, Expected};
-use crate::export::profiles;
 
 const FORMATS: [&str; 3] = ["eml", "html", "rsmf"];
 

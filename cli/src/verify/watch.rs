@@ -16,6 +16,7 @@ use hansard_domain::record::leaf_hashes;
 use hansard_domain::tree::{Frontier, Hash};
 use hansard_domain::{RoomId, ShardId};
 use hansard_evidence::{Checkpoint, History, Ledger, Note, Origin, Refused, consistency, is_consistent};
+use hansard_exporter::proofs;
 use hansard_record::{Record, RecordError, Until, Worker, run_to};
 use hansard_runtime::{Clock, SystemClock};
 use serde::{Deserialize, Serialize};
@@ -24,7 +25,6 @@ use tokio::time::{Instant, sleep};
 use super::copies::is_housekeeping;
 use super::entry::position_of;
 use crate::exit::{Exit, Failure};
-use crate::export::proofs;
 use crate::output::{print, render};
 use crate::settings::worker::WorkerArgs;
 

@@ -12,6 +12,9 @@ use hansard_domain::{PersonId, RequestId, RoomId, ShardId};
 use hansard_export::attached::Present;
 use hansard_export::people::{self, People};
 use hansard_export::{Manifest, formats, shard_file_path};
+use hansard_exporter::confined::ExportScope;
+use hansard_exporter::proofs::{self, Readable, ShardEnd};
+use hansard_exporter::{Export, attachments, changes, directory, held_texts, members, profiles};
 use hansard_files::Stores;
 use hansard_record::{ExportNote, Record, RecordError, Until, Worker};
 use hansard_runtime::stop_signal;
@@ -19,12 +22,9 @@ use tokio::task::block_in_place;
 
 use super::process;
 use crate::exit::Exit;
-use crate::export::confined::ExportScope;
-use crate::export::format::{self, FormatName};
-use crate::export::proofs::{self, Readable, ShardEnd};
-use crate::export::{Export, attachments, changes, directory, held_texts, members, profiles};
 use crate::output::print;
 use crate::output::progress::with_progress;
+use crate::parse::format::{self, FormatName};
 use crate::settings::worker::{WorkerArgs, open_file_store};
 
 /// The export's audit event lists its rooms if there are at most this many. Otherwise it gives only their number.

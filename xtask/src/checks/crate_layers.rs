@@ -7,7 +7,7 @@ use crate::{finding::Finding, tree::Tree};
 
 /// Each crate, by the last component of its folder, with the workspace crates that it may depend on. Crates under
 /// `tests/` use [`TESTS`] instead.
-const LAYERS: [(&str, &[&str]); 37] = [
+const LAYERS: [(&str, &[&str]); 38] = [
     ("allocator", &[]),
     ("domain", &[]),
     ("failpoint", &[]),
@@ -58,6 +58,7 @@ const LAYERS: [(&str, &[&str]); 37] = [
     ("search", &["domain", "os", "proto", "record", "runtime"]),
     ("loadtest", &["client", "domain", "proto", "text"]),
     ("command", &["domain", "runtime"]),
+    ("exporter", &["command", "domain", "evidence", "export", "files", "record"]),
     (
         "cli",
         &[
@@ -70,6 +71,7 @@ const LAYERS: [(&str, &[&str]); 37] = [
             "egress",
             "evidence",
             "export",
+            "exporter",
             "failpoint",
             "files",
             "import",
@@ -124,7 +126,7 @@ const RESERVED: [(&str, &[&str], &str); 3] = [
     ("openraft", &["node"], "node is the sole user of openraft, whose API changes often"),
     (
         "anyhow",
-        &["cli", "command", "loadtest", "xtask"],
+        &["cli", "command", "exporter", "loadtest", "xtask"],
         "libraries have typed errors (thiserror), unless they implement commands",
     ),
 ];

@@ -20,22 +20,23 @@ use crate::{
 /// The crates that must list their layers. Any other crate may.
 const LARGE: [&str; 4] = ["cli", "domain", "node", "router"];
 
-/// Checks each crate that lists its layers. Tests may import from any layer.
+/// Checks each crate that has such rules. Tests may import from any layer.
 pub fn check(tree: &Tree) -> Vec<Finding> {
     let mut findings = vec![];
     for (manifest, text) in &tree.files {
         let Some(folder) = manifest.strip_suffix("/Cargo.toml") else { continue };
         let table: Table = text.parse().unwrap_or_default();
         let metadata = |key| table.get("package")?.get("metadata")?.get(key);
-        let Some(layers) = metadata("layers").and_then(Value::as_table) else {
-            if LARGE.contains(&folder) {
-                findings.push(Finding::file(manifest, "list the modules under [package.metadata.layers]"));
-            }
+        let layers = metadata("layers").and_then(Value::as_table);
+        if layers.is_none() && LARGE.contains(&folder) {
+            findings.push(Finding::file(manifest, "list the modules under [package.metadata.layers]"));
+        }
+        if layers.is_none() && metadata("acyclic").is_none() {
             continue;
-        };
+        }
         let modules = Modules::read(tree, folder);
         let imports = modules.imports();
-        for (key, list) in layers {
+        for (key, list) in layers.into_iter().flatten() {
             let (parent, list) = (module_path(key), strings(list));
             findings.extend(list_errors(&list, &modules.children(&parent), key).map(|e| Finding::file(manifest, e)));
             findings.extend(upward_imports(&imports, &parent, &list));
@@ -47,7 +48,9 @@ pub fn check(tree: &Tree) -> Vec<Finding> {
             }
             findings.extend(cycles(&imports, &root));
         }
-        findings.extend(foreign_methods(&modules));
+        if layers.is_some() {
+            findings.extend(foreign_methods(&modules));
+        }
     }
     findings
 }

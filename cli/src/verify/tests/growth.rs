@@ -11,9 +11,9 @@ use hansard_domain::read::RecordEntry;
 use hansard_domain::{Content, Kind, RoomId, ShardId};
 use hansard_evidence::{Checkpoint, Note, Origin};
 use hansard_export::{Manifest, line, proofs, shard_file_path};
+use hansard_exporter::proofs::{Checkpoints, ShardEnd, ends};
 
 use super::{CLUSTER, SHARD, TEXTS, complete, entry, export, exports, findings, key, records, signer, tree, verify};
-use crate::export::proofs::{Checkpoints, ShardEnd, ends};
 use crate::verify::trusted::{self, TrustedState};
 
 /// The id that the added shard had before it was placed again.

@@ -11,9 +11,9 @@ use hansard_domain::read::RecordEntry;
 use hansard_evidence::{Checkpoint, Note, Origin, Signer, node_name, succession};
 use hansard_export::collection::{Cluster, signed};
 use hansard_export::{ExportError, Writer, attached};
+use hansard_exporter::proofs::{Checkpoints, ShardEnd, ends};
 
 use super::{CLUSTER, SHARD, entry, records, signer};
-use crate::export::proofs::{Checkpoints, ShardEnd, ends};
 
 /// A cluster whose first checkpoint of the shard is signed with a key that `meta` has already replaced.
 struct Rotating(Cell<bool>);

@@ -6,10 +6,10 @@ use hansard_domain::read::RecordEntry;
 use hansard_domain::record::RefusedCount;
 use hansard_domain::{Body, Kind, ShardId};
 use hansard_export::{line, shard_file_path};
+use hansard_exporter::profiles;
 
 use super::sample::ANN;
 use super::{SHARD, entry};
-use crate::export::profiles;
 use crate::verify::entry::read;
 
 fn rename() -> RecordEntry {

@@ -14,13 +14,13 @@ use hansard_domain::meta::identity::{Attribute, Attributes};
 use hansard_domain::read::RecordEntry;
 use hansard_domain::{Content, Kind, PersonId, RoomId, Selector, ShardId, Visibility};
 use hansard_export::people::Directory;
+use hansard_exporter::directory;
 use hansard_record::quiet::local_time;
 use hansard_record::{ExportNote, Record};
 
 use self::parts::{DIMENSIONS, WriterCount, parts};
 use super::process;
 use crate::exit::Exit;
-use crate::export::directory;
 use crate::output::csv::cell;
 use crate::output::progress::with_progress;
 use crate::output::{print, render};

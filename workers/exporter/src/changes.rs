@@ -16,25 +16,25 @@ use serde::de::IgnoredAny;
 
 /// The state fields of an entry's line.
 #[derive(Clone, PartialEq, Eq, Debug)]
-pub(crate) struct EntryState {
+pub struct EntryState {
     /// `shown`, `edited`, `redacted` or `erased`.
-    pub(crate) state: String,
+    pub state: String,
     /// The seq of the entry that last changed this entry, or 0.
-    pub(crate) changed_by: u64,
+    pub changed_by: u64,
 }
 
 /// An entry whose stated state differs from the state that the other lines imply.
 #[derive(Debug, PartialEq, Eq)]
-pub(crate) struct Mismatch {
-    pub(crate) room: String,
-    pub(crate) seq: u64,
-    pub(crate) stated: EntryState,
-    pub(crate) expected: Expected,
+pub struct Mismatch {
+    pub room: String,
+    pub seq: u64,
+    pub stated: EntryState,
+    pub expected: Expected,
 }
 
 /// The expectation that a mismatched line violates.
 #[derive(Debug, PartialEq, Eq)]
-pub(crate) enum Expected {
+pub enum Expected {
     /// The line should have the state `expected`. `is_outdated` is true if the stated state was correct at an earlier
     /// time.
     State { expected: EntryState, is_outdated: bool },
@@ -89,7 +89,7 @@ struct Room {
 
 /// Finds the mismatches in a shard's file. `has_whole_rooms` means that the file has all entries of its rooms, so no
 /// change is missing.
-pub(crate) fn compare(path: &Path, has_whole_rooms: bool) -> Result<Vec<Mismatch>> {
+pub fn compare(path: &Path, has_whole_rooms: bool) -> Result<Vec<Mismatch>> {
     let mut rooms: BTreeMap<String, Room> = BTreeMap::new();
     let file = BufReader::new(File::open(path).with_context(|| format!("cannot open {}", path.display()))?);
     for line in file.lines() {
@@ -198,7 +198,7 @@ impl Room {
 }
 
 /// Returns `line` with its state fields replaced.
-pub(crate) fn with_state(line: &str, stated: &EntryState) -> Option<String> {
+pub fn with_state(line: &str, stated: &EntryState) -> Option<String> {
     // Quotes within texts are escaped, so this pattern occurs only once in a line.
     let (before, rest) = line.split_once("\"state\":\"")?;
     let (_, mut rest) = rest.split_once('"')?;
@@ -212,7 +212,7 @@ pub(crate) fn with_state(line: &str, stated: &EntryState) -> Option<String> {
 /// Updates the states in a shard's file, since entries that an earlier run wrote may have changed. Returns the number
 /// of erased texts whose erasure entries are not in the file yet. If there are any, the caller must read more of the
 /// audit log.
-pub(crate) fn update_states(path: &Path) -> Result<u64> {
+pub fn update_states(path: &Path) -> Result<u64> {
     let (mut expected, mut unexplained): (HashMap<(String, u64), EntryState>, _) = (HashMap::new(), 0);
     for mismatch in compare(path, true)? {
         match mismatch.expected {

@@ -21,7 +21,7 @@ fn list(rows: impl Iterator<Item = (u16, String)>) -> String {
 
 #[test]
 fn documented_entry_numbers_are_up_to_date() {
-    let path = Path::new(env!("CARGO_MANIFEST_DIR")).parent().unwrap().join("docs/comply/entry-format.md");
+    let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../docs/comply/entry-format.md");
     let page = fs::read_to_string(&path).unwrap();
     let variant = |action: &Action| snake_case(format!("{action:?}").split([' ', '{']).next().unwrap_or_default());
     let silent = Action::EXAMPLES.iter().filter(|action| action.kind().is_none());

@@ -5,21 +5,20 @@ use std::collections::BTreeSet;
 use std::path::Path;
 
 use anyhow::Result;
+use hansard_command::exit::Failure;
 use hansard_domain::limits::SLOTS;
 use hansard_domain::{RoomId, ShardId};
 use hansard_export::shard_file_path;
 use hansard_record::ShardInfo;
 
-use crate::exit::Failure;
-
 /// What the user asked an export to contain.
-pub(crate) struct ExportScope {
+pub struct ExportScope {
     /// The selected rooms, or none for all rooms.
-    pub(crate) rooms: BTreeSet<RoomId>,
+    pub rooms: BTreeSet<RoomId>,
     /// Whether the export is of one user, whose messages held for review may be in any shard.
-    pub(crate) is_personal: bool,
+    pub is_personal: bool,
     /// Whether the user accepts that shards are omitted.
-    pub(crate) skips_confined: bool,
+    pub skips_confined: bool,
 }
 
 impl ExportScope {
@@ -29,7 +28,7 @@ impl ExportScope {
     }
 
     /// Whether the export may continue without a shard that it cannot read.
-    pub(crate) fn may_skip(&self) -> bool {
+    pub fn may_skip(&self) -> bool {
         self.skips_confined || !self.spans_all_shards()
     }
 
@@ -38,7 +37,7 @@ impl ExportScope {
     /// # Errors
     /// Fails if the user has not accepted that, or has named a room in such a shard. Also fails if an earlier run has
     /// exported such a shard into `folder`.
-    pub(crate) fn skipped(&self, shards: &[ShardInfo], folder: &Path) -> Result<BTreeSet<ShardId>> {
+    pub fn skipped(&self, shards: &[ShardInfo], folder: &Path) -> Result<BTreeSet<ShardId>> {
         let advice = "Run the export there, with a worker certificate that names the site";
         // Only added shards can be confined, and the k-th of them owns the k-th slot after the initial slots.
         let added = shards.iter().filter(|shard| shard.is_added).zip(SLOTS..);
@@ -63,7 +62,7 @@ impl ExportScope {
     }
 }
 
-pub(crate) fn describe(shard: &ShardInfo) -> String {
+pub fn describe(shard: &ShardInfo) -> String {
     format!("shard {}, which is confined to {}", shard.ordinal, shard.confined.join(" and "))
 }
 

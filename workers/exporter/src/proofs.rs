@@ -24,13 +24,14 @@ const CHECKPOINT_TIMEOUT: Duration = Duration::from_secs(15);
 const POLL_INTERVAL: Duration = Duration::from_millis(100);
 
 /// The size at which an export of a shard's audit log ends, and the signed checkpoint of that size.
-pub(crate) struct ShardEnd {
-    pub(crate) size: u64,
-    pub(crate) note: Option<String>,
+pub struct ShardEnd {
+    pub size: u64,
+    pub note: Option<String>,
 }
 
 /// The data that [`ends`] reads from the nodes.
-pub(crate) trait Checkpoints {
+#[allow(async_fn_in_trait, reason = "callers know the type, and so whether its futures are `Send`")]
+pub trait Checkpoints {
     async fn latest(&self) -> Result<BTreeMap<ShardId, ShardEnd>>;
 
     /// The entries of `meta` in this range that define keys and voters.
@@ -55,7 +56,7 @@ impl Checkpoints for Record {
 }
 
 /// The checkpoints of the shards whose content a worker may read. All other shards count as empty, and are not asked.
-pub(crate) struct Readable<'a>(pub(crate) &'a Record);
+pub struct Readable<'a>(pub &'a Record);
 
 impl Checkpoints for Readable<'_> {
     async fn latest(&self) -> Result<BTreeMap<ShardId, ShardEnd>> {
@@ -69,7 +70,7 @@ impl Checkpoints for Readable<'_> {
 
 /// Finds a checkpoint for each shard that covers everything acknowledged before the call, and whose signers match the
 /// checkpoint of `meta`. The result has every shard that has opened according to that checkpoint.
-pub(crate) async fn ends(nodes: &impl Checkpoints) -> Result<BTreeMap<ShardId, ShardEnd>> {
+pub async fn ends(nodes: &impl Checkpoints) -> Result<BTreeMap<ShardId, ShardEnd>> {
     let (mut ledger, mut next, mut deadline) = (Ledger::default(), 0, None);
     let mut most_shards = 0;
     loop {
@@ -136,7 +137,7 @@ async fn end(record: &Record, shard: ShardId) -> Result<(ShardId, ShardEnd)> {
 
 /// Writes the proofs, and returns the shards that have one. If the export omits entries, `partial` has the
 /// selectors with which it was read.
-pub(crate) async fn write(
+pub async fn write(
     record: &Record,
     folder: &Path,
     ends: &BTreeMap<ShardId, ShardEnd>,

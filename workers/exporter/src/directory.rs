@@ -7,12 +7,12 @@ use hansard_export::people::Directory;
 use hansard_record::Record;
 
 /// Returns the user directory as it was after the first `size` entries of `meta`.
-pub(crate) async fn read(record: &Record, size: u64) -> Result<Directory> {
+pub async fn read(record: &Record, size: u64) -> Result<Directory> {
     read_while(record, size, |_| true).await
 }
 
 /// Returns the user directory as it was just before `until_us`.
-pub(crate) async fn read_until(record: &Record, until_us: i64) -> Result<Directory> {
+pub async fn read_until(record: &Record, until_us: i64) -> Result<Directory> {
     read_while(record, record.size(ShardId::META).await?, |header| header.time_us < until_us).await
 }
 

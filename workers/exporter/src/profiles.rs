@@ -56,7 +56,7 @@ fn each_line(folder: &Path, shard: ShardId, word: &str, mut visit: impl FnMut(Li
 }
 
 /// Returns the indexes of the entries outside rooms that are marked as erased, although no later entry erases them.
-pub(crate) fn unexplained(folder: &Path, shard: ShardId) -> Result<BTreeSet<u64>> {
+pub fn unexplained(folder: &Path, shard: ShardId) -> Result<BTreeSet<u64>> {
     let mut missing = BTreeSet::new();
     each_line(folder, shard, "erased", |line| {
         if line.state == "erased" && line.seq.is_none() {
@@ -72,7 +72,7 @@ pub(crate) fn unexplained(folder: &Path, shard: ShardId) -> Result<BTreeSet<u64>
 /// entries.
 ///
 /// The cluster cannot supply this, since it may have erased further names after the export's last entry.
-pub(crate) fn directory(folder: &Path) -> Result<Directory> {
+pub fn directory(folder: &Path) -> Result<Directory> {
     let (mut erased, mut directory) = (BTreeSet::<u64>::new(), Directory::default());
     each_line(folder, ShardId::META, "erased", |line| erased.extend(line.erases()))?;
     each_line(folder, ShardId::META, "", |line| {

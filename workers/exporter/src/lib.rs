@@ -1,20 +1,19 @@
 //! Exports the audit log as JSON Lines into a directory: a file for each shard, and `manifest.json` once the export is
-//! complete. This module reads the audit log from the nodes, as a worker; `hansard_export` implements the formats.
+//! complete. This crate reads the audit log from the nodes, as a worker; `hansard_export` implements the formats.
 //!
 //! The files serve as the cursor: an export resumes after the last complete line.
 
-pub(crate) mod attachments;
-pub(crate) mod changes;
-pub(crate) mod confined;
-pub(crate) mod directory;
-pub(crate) mod format;
-pub(crate) mod held_texts;
+pub mod attachments;
+pub mod changes;
+pub mod confined;
+pub mod directory;
+pub mod held_texts;
 mod lines_file;
-pub(crate) mod members;
+pub mod members;
 #[cfg(test)]
 mod numbers;
-pub(crate) mod profiles;
-pub(crate) mod proofs;
+pub mod profiles;
+pub mod proofs;
 mod subject;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -32,7 +31,7 @@ use self::lines_file::LinesFile;
 use self::subject::Subject;
 
 /// The worker that appends each shard's selected entries to that shard's file.
-pub(crate) struct Export {
+pub struct Export {
     name: String,
     folder: PathBuf,
     /// Limits the export to these rooms. If empty, the entire audit log is exported.
@@ -53,7 +52,7 @@ pub(crate) struct Export {
 
 impl Export {
     /// Creates an export that writes into `folder`, which must already be prepared.
-    pub(crate) fn new(name: String, folder: &Path, scope: &ExportScope, accounts: Vec<BTreeSet<PersonId>>) -> Self {
+    pub fn new(name: String, folder: &Path, scope: &ExportScope, accounts: Vec<BTreeSet<PersonId>>) -> Self {
         let mut selectors: Vec<_> = match scope.rooms.is_empty() {
             true => accounts.iter().flatten().copied().map(Selector::User).collect(),
             false => scope.rooms.iter().copied().map(Selector::Room).collect(),
@@ -75,7 +74,7 @@ impl Export {
     }
 
     /// Returns the number of entries read, selected or not, including those of earlier runs.
-    pub(crate) fn read(&self) -> u64 {
+    pub fn read(&self) -> u64 {
         self.read.lock().unwrap_or_else(PoisonError::into_inner).values().sum()
     }
 
