@@ -18,7 +18,6 @@ mod settings;
 mod signing;
 mod token;
 mod tools;
-mod verify;
 mod worker;
 
 use std::process::ExitCode;

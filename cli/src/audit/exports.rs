@@ -16,13 +16,13 @@ use hansard_evidence::{Subtree, TlogProof, cover, includes, inclusion, range_has
 use hansard_export::collection::{self, Cluster, End, Options, Signed, Written, hashes, lines, messages, signed};
 use hansard_export::production::Numbers;
 use hansard_export::{Folder, Writer, attached};
+use hansard_verify::entry_proof::proof_extra;
 use tokio::io::AsyncWrite;
 
 use super::args::{ExportArgs, ProofArgs};
 use crate::exit::Failure;
 use crate::output::print;
 use crate::parse::format::formats;
-use crate::verify::proof_extra;
 
 struct RouterCluster<'a>(&'a Client);
 

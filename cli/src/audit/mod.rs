@@ -1,5 +1,4 @@
-//! `hansard audit`: the commands for records officers and auditors. The commands that verify the audit log are
-//! implemented in the `verify` module.
+//! `hansard audit`: the commands for records officers and auditors.
 
 mod args;
 mod collect;
@@ -7,12 +6,15 @@ mod compliance;
 mod confirmations;
 mod exports;
 mod forget;
+mod keys;
 mod partitions;
 mod quarantine;
 mod queue;
 mod report;
 mod retention;
 mod show;
+mod verify;
+mod watch;
 
 use anyhow::Result;
 use clap::Subcommand;
@@ -21,8 +23,6 @@ use self::compliance::ComplianceCommand;
 pub(crate) use self::show::{describe_keep_at_least, describe_keep_less};
 use crate::exit::Exit;
 use crate::settings::worker::WorkerArgs;
-use crate::verify::command::{self, VerifyArgs};
-use crate::verify::{keys, watch};
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum AuditCommand {
@@ -34,7 +34,7 @@ pub(crate) enum AuditCommand {
     ///
     /// To also detect a history that was entirely rewritten and signed again, pass trusted keys or checkpoints with
     /// --known. Exits with status 3 if verification fails.
-    Verify(VerifyArgs),
+    Verify(verify::VerifyArgs),
     /// Continuously verify the audit log of a running cluster.
     ///
     /// Recomputes the hashes as entries are added, and exits with an error at the first mismatch. It also exits, naming
@@ -48,7 +48,7 @@ pub(crate) enum AuditCommand {
 
 pub(crate) async fn run(command: AuditCommand) -> Result<Exit> {
     match command {
-        AuditCommand::Verify(args) => tokio::task::block_in_place(|| command::run(&args)),
+        AuditCommand::Verify(args) => tokio::task::block_in_place(|| verify::run(&args)),
         AuditCommand::Watch(args) => watch::run(*args).await,
         AuditCommand::Keys(common) => keys::run(&common).await,
         AuditCommand::Compliance(command) => compliance::run(*command).await,

@@ -7,7 +7,7 @@ use crate::{finding::Finding, tree::Tree};
 
 /// Each crate, by the last component of its folder, with the workspace crates that it may depend on. Crates under
 /// `tests/` use [`TESTS`] instead.
-const LAYERS: [(&str, &[&str]); 38] = [
+const LAYERS: [(&str, &[&str]); 39] = [
     ("allocator", &[]),
     ("domain", &[]),
     ("failpoint", &[]),
@@ -59,6 +59,7 @@ const LAYERS: [(&str, &[&str]); 38] = [
     ("loadtest", &["client", "domain", "proto", "text"]),
     ("command", &["domain", "runtime"]),
     ("exporter", &["command", "domain", "evidence", "export", "files", "record"]),
+    ("verify", &["client", "command", "domain", "evidence", "export", "exporter", "record", "runtime"]),
     (
         "cli",
         &[
@@ -88,6 +89,7 @@ const LAYERS: [(&str, &[&str]); 38] = [
             "scan",
             "search",
             "storage",
+            "verify",
             "webhooks",
         ],
     ),
@@ -126,7 +128,7 @@ const RESERVED: [(&str, &[&str], &str); 3] = [
     ("openraft", &["node"], "node is the sole user of openraft, whose API changes often"),
     (
         "anyhow",
-        &["cli", "command", "exporter", "loadtest", "xtask"],
+        &["cli", "command", "exporter", "loadtest", "verify", "xtask"],
         "libraries have typed errors (thiserror), unless they implement commands",
     ),
 ];
@@ -134,6 +136,9 @@ const RESERVED: [(&str, &[&str], &str); 3] = [
 /// The only third-party dependencies allowed in the pure crates. Workspace dependencies are checked by `LAYERS`.
 const PURE: [(&str, &[&str]); 2] =
     [("domain", &["bytes", "hmac", "rpds", "sha2", "thiserror"]), ("policy", &["serde", "thiserror", "toml"])];
+
+/// Crates, each with a crate that it must not reach even through others, and the reason.
+const UNREACHABLE: [(&str, &str, &str); 1] = [("verify", "storage", "verifying an export must not need RocksDB")];
 
 /// Checks every crate's manifest. Dev-dependencies may include more third-party crates, but must also respect the
 /// layers.
@@ -143,6 +148,9 @@ pub fn check(tree: &Tree) -> Vec<Finding> {
         Some((folder, path, text))
     });
     let mut findings = vec![];
+    for (from, to, reason) in UNREACHABLE.into_iter().filter(|(from, to, _)| may_reach(from, to)) {
+        findings.push(Finding::file(file!(), format!("the layers let {from} depend on {to}: {reason}")));
+    }
     for (folder, path, text) in manifests {
         match text.parse::<Table>() {
             Ok(manifest) => findings.extend(check_manifest(folder, path, &manifest)),
@@ -150,6 +158,12 @@ pub fn check(tree: &Tree) -> Vec<Finding> {
         }
     }
     findings
+}
+
+/// Returns whether [`LAYERS`] allows a chain of dependencies between two crates.
+fn may_reach(from: &str, to: &str) -> bool {
+    let mut lower = LAYERS.iter().filter(|(name, _)| *name == from).flat_map(|(_, lower)| *lower);
+    lower.any(|name| *name == to || may_reach(name.trim_start_matches("router-"), to))
 }
 
 fn check_manifest(folder: &str, path: &str, manifest: &Table) -> Vec<Finding> {
@@ -224,6 +238,12 @@ mod tests {
     fn test_crates_may_use_node_but_not_openraft() {
         assert_eq!(found("tests/sim", "[dependencies]\nhansard-node = \"1\"\nanyhow = \"1\""), [""; 0]);
         assert!(found("tests/sim", "[dependencies]\nopenraft = \"1\"")[0].contains("sole user"));
+    }
+
+    #[test]
+    fn indirect_dependency_is_found() {
+        assert!(may_reach("verify", "objects"));
+        assert!(!may_reach("verify", "node"));
     }
 
     #[test]

@@ -16,7 +16,7 @@ const EXTENSIONS: [&str; 12] = ["md", "rs", "proto", "ts", "tsx", "mjs", "ftl", 
 /// Paths of generated files and of German text.
 const EXEMPT: [&str; 4] = ["/gen/", "web/dist/", "deploy/helm/hansard/files/", "/de.ftl"];
 /// The modules whose string literals are part of a stored format and cannot be reworded.
-const STORED_MODULES: [&str; 2] = ["cli/src/verify/legacy/wording.rs", "domain/src/base/stored_text.rs"];
+const STORED_MODULES: [&str; 2] = ["compliance/verify/src/legacy/wording.rs", "domain/src/base/stored_text.rs"];
 
 /// Reports each occurrence of a term.
 pub fn check(tree: &Tree) -> Vec<Finding> {

@@ -15,6 +15,8 @@ use hansard_domain::ShardId;
 use hansard_evidence::{Accepted, Checkpoint, History, Ledger, Note, Origin, Refused, Verifier};
 use hansard_objects::Location;
 use hansard_record::Record;
+use hansard_verify::watch::consistency_proof;
+use hansard_verify::{read_ledger, vouched_keys};
 
 use self::extension::Extension;
 use self::folder::Folder;
@@ -25,7 +27,6 @@ use crate::connect::ConnectArgs;
 use crate::exit::{Exit, Failure, until_stopped};
 use crate::output::print;
 use crate::settings::worker::WorkerArgs;
-use crate::verify::{consistency_proof, read_ledger, vouched_keys};
 
 /// How often `--once` polls while a shard's audit log is shorter than its witnessed size.
 const POLL_INTERVAL: Duration = Duration::from_millis(500);

@@ -3,10 +3,10 @@
 use anyhow::Result;
 use hansard_client::Client;
 use hansard_evidence::{History, Origin, Verifier};
+use hansard_verify::trusted::learn;
 
 use super::extension::Extension;
 use crate::lookup::rooms::room_id;
-use crate::verify::learn;
 
 const MAX_PAGE_SIZE: i32 = 1_000;
 

@@ -8,7 +8,7 @@ use hansard_export::{LAYOUT, RELEASE};
 
 use super::sample::{self, ALL, ANN, EARLIER, OTHER_ROOM, noted_after};
 use super::*;
-use crate::verify::watch::Newest;
+use crate::watch::Newest;
 
 const PRICE: &str = "I can offer 1.42";
 /// The signers of a genuine export, as `(node, key seed)`: two of the three nodes.
@@ -62,7 +62,7 @@ fn regenerate_sums(folder: &Path) {
 
 /// Runs the Python verifier, and returns whether each folder passes.
 fn python_verifier_passes(folders: &[PathBuf], known: &[PathBuf]) -> Vec<bool> {
-    let reader = Path::new(env!("CARGO_MANIFEST_DIR")).parent().unwrap().join("tests/reader/export.py");
+    let reader = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../tests/reader/export.py");
     let mut command = Command::new("python3");
     command.arg("-B").arg(reader).args(folders);
     if !known.is_empty() {

@@ -17,7 +17,7 @@ const MAX_DEPTH: usize = 3;
 const ADVICE: &str = "run the witness again with a new directory, and compare the two";
 
 /// Verifies all logs in a directory. Returns `None` if it has no logs.
-pub(super) fn check(path: &Path, known: &TrustedState) -> Result<Option<Report>> {
+pub fn check(path: &Path, known: &TrustedState) -> Result<Option<Report>> {
     let mut logs = Vec::new();
     find_logs(path, 0, &mut logs)?;
     if logs.is_empty() {

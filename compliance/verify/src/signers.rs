@@ -4,6 +4,7 @@
 //! `meta`, whose voters stay where they are. A trusted checkpoint of `meta` therefore vouches for them.
 
 use anyhow::Result;
+use hansard_command::exit::Failure;
 use hansard_domain::ShardId;
 use hansard_domain::read::OpaqueEntry;
 use hansard_domain::tree::Frontier;
@@ -11,13 +12,12 @@ use hansard_evidence::{Checkpoint, Ledger, Verifier};
 use hansard_record::Record;
 
 use super::keys::update_ledger;
-use crate::exit::Failure;
 
 /// Returns the nodes' keys according to the entries that a trusted checkpoint of `meta` covers.
 ///
 /// # Errors
 /// Fails if the entries that the nodes return do not match the checkpoint.
-pub(crate) async fn vouched_keys(record: &Record, meta: &Checkpoint) -> Result<Vec<Verifier>> {
+pub async fn vouched_keys(record: &Record, meta: &Checkpoint) -> Result<Vec<Verifier>> {
     let (mut follow, mut tree, mut ledger) = (record.follow(ShardId::META, 0), Frontier::default(), Ledger::default());
     while tree.size() < meta.size {
         let mut entries = follow.next_opaque().await?;

@@ -4,31 +4,35 @@ use std::collections::BTreeSet;
 use std::path::Path;
 
 use anyhow::{Context, Result};
+use hansard_command::exit::Failure;
+use hansard_command::text;
 use hansard_domain::record::leaf_hashes;
 use hansard_evidence::{TlogProof, Verifier};
-use serde_json::json;
 
 use super::entry::{self, ParsedEntry, position_of};
 use super::imports::NOT_WITNESSED;
 use super::report::{STRICT_FAILURE, UNVERIFIED_KEYS};
 use super::trusted::TrustedState;
-use crate::exit::{Exit, Failure};
-use crate::output::{Output, print, render};
+
+/// An entry whose proof is valid.
+pub struct ProvedEntry {
+    /// The entry, as a line of an export.
+    pub line: String,
+    /// The keys that signed the checkpoint.
+    pub signers: Vec<String>,
+    /// Says that the keys were not checked, unless they are trusted.
+    pub unchecked: Option<&'static str>,
+    pub summary: String,
+}
 
 /// Formats the extra data of a proof file: the entry's line, and the keys of the shard's voters.
-pub(crate) fn proof_extra(line: &str, keys: &[Verifier]) -> String {
+pub fn proof_extra(line: &str, keys: &[Verifier]) -> String {
     let keys: String = keys.iter().map(|key| format!("{key}\n")).collect();
     format!("{}\n{keys}", line.trim_end())
 }
 
 /// Verifies a proof file. `line` is a file with the entry's line, for proofs that do not contain it.
-pub(super) fn verify(
-    path: &Path,
-    line: Option<&Path>,
-    known: &TrustedState,
-    output: Output,
-    strict: bool,
-) -> Result<Exit> {
+pub fn verify(path: &Path, line: Option<&Path>, known: &TrustedState, strict: bool) -> Result<ProvedEntry> {
     let shown = path.display();
     let text = hansard_runtime::text::read(path).with_context(|| format!("cannot read {shown}"))?;
     let proof = TlogProof::parse(&text).map_err(|error| {
@@ -84,7 +88,7 @@ pub(super) fn verify(
         "{shown} proves this entry: {}, dated {}, in an audit log of {} entries signed by {} of {voter_count} nodes. The \
          proof does not show later edits or deletions",
         position_of(&header),
-        render::utc_time(header.time_us),
+        text::utc_time(header.time_us),
         checkpoint.size,
         signers.len(),
     );
@@ -92,19 +96,6 @@ pub(super) fn verify(
         summary += &format!(". The entry is an imported claim, dated by its import: {NOT_WITNESSED}");
     }
     summary.extend(unchecked.map(|what| format!(". Not checked: {what}")));
-    if output == Output::Json {
-        let entry: serde_json::Value = serde_json::from_str(entry_line.trim_end())?;
-        let report = json!({ "passed": true, "summary": summary, "unchecked": unchecked.as_slice(), "entry": entry });
-        print::line(&report.to_string())?;
-        return Ok(Exit::Ok);
-    }
-    print::line(entry_line.trim_end())?;
-    print::line(if history.has_keys() {
-        "signed with these trusted keys"
-    } else {
-        "signed with these unverified keys; compare them with keys that you trust, or pass those with --known"
-    })?;
-    signers.iter().try_for_each(|key| print::line(&format!("  {key}")))?;
-    print::line(&summary)?;
-    Ok(Exit::Ok)
+    let signers = signers.iter().map(ToString::to_string).collect();
+    Ok(ProvedEntry { line: entry_line.trim_end().to_owned(), signers, unchecked, summary })
 }

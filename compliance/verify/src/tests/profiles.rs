@@ -10,7 +10,7 @@ use hansard_exporter::profiles;
 
 use super::sample::ANN;
 use super::{SHARD, entry};
-use crate::verify::entry::read;
+use crate::entry::read;
 
 fn rename() -> RecordEntry {
     let changes = Attributes::default().with(Attribute::Name, "Falcon");

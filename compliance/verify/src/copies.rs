@@ -7,13 +7,13 @@ use std::io::{BufRead, BufReader};
 use std::path::{Path, PathBuf};
 
 use anyhow::{Context, Result};
+use hansard_command::text;
 use hansard_domain::tree::{Frontier, Hash, leaf_hash};
 use hansard_domain::{Header, Kind, ShardId};
 use hansard_evidence::{Checkpoint, Note, Origin, Tile};
 use hansard_export::{Manifest, shard_file_path};
 
 use super::entry::{self, position_of};
-use crate::output::render;
 
 /// The length of the commitment at the end of each entry that a witness stores.
 const COMMITMENT_BYTES: usize = 32;
@@ -71,7 +71,7 @@ impl MissingEntries {
 
     fn describe(&self) -> Option<String> {
         let first = self.first.as_ref()?;
-        let time = render::utc_time(first.time_us);
+        let time = text::utc_time(first.time_us);
         Some(format!("{}, starting with {}, dated {time}", count_missing(self.count), position_of(first)))
     }
 

@@ -1,16 +1,16 @@
-//! `hansard audit watch`: hashes the audit logs of a running cluster, and compares them with the checkpoints that its
-//! nodes sign.
+//! Hashes the audit logs of a running cluster, and compares them with the checkpoints that its nodes sign.
 
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::fs;
-use std::path::{Path, PathBuf};
+use std::path::Path;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 use anyhow::{Context, Result};
-use clap::Args;
 use data_encoding::HEXLOWER;
 use futures_util::future::try_join_all;
+use hansard_command::exit::Failure;
+use hansard_command::text;
 use hansard_domain::read::RecordEntry;
 use hansard_domain::record::leaf_hashes;
 use hansard_domain::tree::{Frontier, Hash};
@@ -24,31 +24,11 @@ use tokio::time::{Instant, sleep};
 
 use super::copies::is_housekeeping;
 use super::entry::position_of;
-use crate::exit::{Exit, Failure};
-use crate::output::{print, render};
-use crate::settings::worker::WorkerArgs;
 
 const COMPARE_INTERVAL: Duration = Duration::from_secs(5);
 
 /// The polling interval while a shard's checkpoint is not sufficient yet. Nodes sign new entries within a second.
 const POLL_INTERVAL: Duration = Duration::from_millis(500);
-
-/// The arguments of `hansard audit watch`.
-#[derive(Debug, Args)]
-pub(crate) struct WatchArgs {
-    /// The state file. Keep it on a machine that the cluster's administrators cannot write to. After a restart,
-    /// verification resumes from this file and detects a history that was rewritten in the meantime.
-    #[arg(long, value_name = "FILE")]
-    state: PathBuf,
-    /// Verify the current entries and exit.
-    #[arg(long)]
-    once: bool,
-    /// The name under which the cluster stores this worker's progress. Concurrent workers need different names.
-    #[arg(long, default_value = "watch")]
-    name: String,
-    #[command(flatten)]
-    common: WorkerArgs,
-}
 
 /// The contents of the `--state` file.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
@@ -108,14 +88,22 @@ fn locked<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
     mutex.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
-pub(crate) async fn run(args: WatchArgs) -> Result<Exit> {
+/// Verifies the audit logs as the worker `name`, resuming from the file `state`. Calls `on_verified` with the numbers of
+/// entries and shards when it has caught up. Unless `once` is set, it then continues until a stop signal arrives.
+pub async fn run(
+    record: Record,
+    name: String,
+    state: &Path,
+    once: bool,
+    on_verified: impl FnOnce(u64, usize) -> Result<()>,
+) -> Result<()> {
     // Hashes need only the commitments, so the watcher also covers shards that are confined to other sites.
-    let record = args.common.connect()?.0.without_content();
+    let record = record.without_content();
     await_leaders(&record, record.shards().await?).await?;
-    let State { history, trees } = read(&args.state)?;
+    let State { history, trees } = read(state)?;
     let seen = trees.iter().map(|(shard, tree)| Ok((shard.parse()?, tree.seen()?)));
     let mut seen: BTreeMap<ShardId, RecordProgress> =
-        seen.collect::<Result<_>>().with_context(|| format!("{}", args.state.display()))?;
+        seen.collect::<Result<_>>().with_context(|| format!("{}", state.display()))?;
     // `meta` defines which nodes may sign checkpoints, so it is read from the beginning on each start.
     seen.remove(&ShardId::META);
     // Reject a state file from another cluster. Otherwise the watcher could wait for entries that never arrive.
@@ -124,7 +112,7 @@ pub(crate) async fn run(args: WatchArgs) -> Result<Exit> {
         history.is_of(&found.origin).map_err(|error| Failure::refused(error.to_string()))?;
     }
     let (seen, ledger, history) = (Mutex::new(seen), Mutex::default(), Mutex::new(history));
-    let watch = Arc::new(Watch { name: args.name, seen, ledger, history, meta_turn: Default::default() });
+    let watch = Arc::new(Watch { name, seen, ledger, history, meta_turn: Default::default() });
     let ends: BTreeMap<ShardId, u64> =
         proofs::ends(&record).await?.into_iter().map(|(shard, end)| (shard, end.size)).collect();
     // Reading retries unreachable nodes indefinitely, so check separately that the leaders respond.
@@ -147,23 +135,23 @@ pub(crate) async fn run(args: WatchArgs) -> Result<Exit> {
         compared = compare(&record, &watch) => compared?,
         Err(error) = keep_reading => return Err(as_finding(error)),
     }
-    write(&args.state, &watch)?;
+    write(state, &watch)?;
     let entries: u64 = locked(&watch.seen).values().map(|seen| seen.tree.size()).sum();
-    print::line(&format!("{entries} entries in {} shards match the signed checkpoints", ends.len()))?;
-    if args.once {
-        return Ok(Exit::Ok);
+    on_verified(entries, ends.len())?;
+    if once {
+        return Ok(());
     }
     let compared = async {
         loop {
             sleep(COMPARE_INTERVAL).await;
             compare(&record, &watch).await?;
-            write(&args.state, &watch)?;
+            write(state, &watch)?;
         }
     };
     tokio::select! {
-        ended = hansard_record::run(&record, watch.clone(), Until::Stopped) => ended.map(|_| Exit::Ok).map_err(as_finding),
+        ended = hansard_record::run(&record, watch.clone(), Until::Stopped) => ended.map(drop).map_err(as_finding),
         error = compared => error,
-        signal = hansard_runtime::stop_signal() => signal.map(|_| Exit::Ok).map_err(Into::into),
+        signal = hansard_runtime::stop_signal() => signal.map(drop).map_err(Into::into),
     }
 }
 
@@ -276,7 +264,7 @@ async fn poll_checkpoint(
 ) -> Result<()> {
     let (begun, since) = (Instant::now(), SystemClock.now_us() / 1_000_000);
     let no_checkpoint_message = || {
-        let since = render::local_time(since);
+        let since = text::local_time(since);
         format!("shard {shard} has provided no verifiable checkpoint since {since}")
     };
     loop {
@@ -338,7 +326,7 @@ async fn compare_shard(record: &Record, watch: &Watch, shard: ShardId, seen: u64
 
 /// Builds the consistency proof between two sizes from the cluster's hashes. The hashes need not be trusted, since
 /// wrong hashes make the proof fail.
-pub(crate) async fn consistency_proof(record: &Record, shard: ShardId, old: u64, size: u64) -> Result<Vec<Hash>> {
+pub async fn consistency_proof(record: &Record, shard: ShardId, old: u64, size: u64) -> Result<Vec<Hash>> {
     let mut proof = Vec::new();
     for range in consistency(old, size) {
         let parts = hansard_evidence::cover(range.clone());
@@ -395,6 +383,8 @@ fn write(path: &Path, watch: &Watch) -> Result<()> {
 mod tests {
     use std::cell::Cell;
 
+    use hansard_command::exit::Exit;
+
     use super::*;
 
     const SHARD: ShardId = ShardId::from_bytes([7; 16]);
@@ -414,11 +404,12 @@ mod tests {
             poll_checkpoint(SHARD, Duration::ZERO, async || Ok(Some("not signed".to_owned()))).await.unwrap_err();
         let unreachable = || RecordError::Unreachable { waited_s: 60, why: "n1:7400 does not answer".to_owned() };
         let unreachable = poll_checkpoint(SHARD, Duration::MAX, async || Err(unreachable().into())).await.unwrap_err();
-        for (error, exit, why) in [(unsigned, Exit::Refused, "not signed"), (unreachable, Exit::Unreachable, "n1:7400")]
-        {
+        assert_eq!(unsigned.downcast_ref().map(Failure::exit), Some(Exit::Refused));
+        assert!(!unreachable.is::<Failure>());
+        assert!(matches!(unreachable.downcast_ref(), Some(RecordError::Unreachable { .. })));
+        for (error, why) in [(unsigned, "not signed"), (unreachable, "n1:7400")] {
             let message = format!("{error:#}");
             assert!(message.starts_with(&format!("shard {SHARD} ")) && message.contains(why), "{message}");
-            assert_eq!(crate::exit::exit_code(&error), exit, "{message}");
         }
     }
 }

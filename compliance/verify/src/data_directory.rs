@@ -3,22 +3,19 @@
 use std::collections::{BTreeMap, HashSet};
 use std::hash::{BuildHasher, RandomState};
 use std::panic::{self, AssertUnwindSafe};
-use std::path::Path;
 
 use anyhow::Result;
 use hansard_domain::read::{self, EntryLocation, Leaf, StoredBlock, each_block};
 use hansard_domain::record::leaf_hashes;
 use hansard_domain::restored::Statement;
 use hansard_domain::tree::{Frontier, Hash};
-use hansard_domain::{Body, Kind, RoomId, Rows, ShardId};
+use hansard_domain::{Body, ClusterId, Kind, RoomId, Rows, ShardId};
 use hansard_evidence::{Checkpoint, Origin};
-use hansard_storage::{Keyring, OfflineRows, OfflineStore, StoreError};
 
 use super::entry::position_of;
 use super::report::Report;
 use super::restored;
 use super::trusted::{TrustedState, check_cluster_ids};
-use crate::exit::Failure;
 
 /// The number of leaf hashes held in memory at a time (1 GiB). A longer audit log is read in several passes.
 const WINDOW: u64 = 32 << 20;
@@ -27,13 +24,11 @@ const HASH_BATCH: usize = 512;
 const ADVICE: &str =
     "keep this directory as evidence, and restart the node with --rejoin to copy the data from the other nodes";
 
-pub(super) fn check(path: &Path, keys: Option<&Keyring>, known: &TrustedState) -> Result<Report> {
-    let store = OfflineStore::open(path, keys)?
-        .ok_or_else(|| Failure::usage(format!("no node has ever run on {}", path.display())))?;
-    let mut report = Report { shards: store.shards().len(), ..Report::default() };
-    let cluster = store.identity().cluster.unwrap_or_default();
+/// Verifies the stored rows of each shard of `cluster`.
+pub fn check<R: Rows>(cluster: ClusterId, shards: &BTreeMap<ShardId, R>, known: &TrustedState) -> Result<Report> {
+    let mut report = Report { shards: shards.len(), ..Report::default() };
     let mut clusters = vec![cluster];
-    for (shard, rows) in store.shards() {
+    for (shard, rows) in shards {
         let own = known.history.newest(&Origin { cluster, shard: *shard });
         let mut verifier = ShardVerifier {
             origin: Origin { cluster, shard: *shard },
@@ -65,10 +60,10 @@ pub(super) fn check(path: &Path, keys: Option<&Keyring>, known: &TrustedState) -
     Ok(report)
 }
 
-struct ShardVerifier<'a> {
+struct ShardVerifier<'a, R> {
     origin: Origin,
     shard: ShardId,
-    rows: &'a OfflineRows,
+    rows: &'a R,
     known: Option<Checkpoint>,
     trusted: &'a TrustedState,
     /// Whether the audit log's prefix has the root of the trusted checkpoint.
@@ -89,12 +84,12 @@ struct Window {
     rooms: BTreeMap<RoomId, u64>,
 }
 
-impl ShardVerifier<'_> {
+impl<R: Rows> ShardVerifier<'_, R> {
     fn add_finding(&mut self, place: &str, what: &str) {
         self.report.findings.push(format!("shard {}, {place}: {what}", self.shard));
     }
 
-    fn check(&mut self) -> Result<(), StoreError> {
+    fn check(&mut self) -> Result<(), R::Error> {
         let size = read::record_size(self.rows)?;
         let (mut tree, mut rooms) = (Frontier::default(), 0);
         while tree.size() < size {
@@ -158,7 +153,7 @@ impl ShardVerifier<'_> {
     }
 
     /// Reads all stored entries, and computes the leaf hashes of entries `from..to`.
-    fn read(&mut self, from: u64, to: u64) -> Result<Window, StoreError> {
+    fn read(&mut self, from: u64, to: u64) -> Result<Window, R::Error> {
         let mut window = Window {
             from,
             leaves: vec![None; (to - from) as usize],
@@ -262,7 +257,7 @@ impl ShardVerifier<'_> {
     }
 
     /// Reports the entries whose computed hashes differ from the leaf hashes that the node stored.
-    fn compare(&mut self, from: u64, leaves: &[Hash]) -> Result<(), StoreError> {
+    fn compare(&mut self, from: u64, leaves: &[Hash]) -> Result<(), R::Error> {
         let mut mismatches = HashSet::new();
         for (row, number) in leaves.chunks_exact(256).zip(from / 256..) {
             let stored = self.rows.get(hansard_domain::Table::Leaves, &number.to_be_bytes())?.unwrap_or_default();

@@ -6,6 +6,7 @@ use std::io::{BufRead, BufReader};
 use std::path::{Path, PathBuf};
 
 use anyhow::{Context, Result};
+use hansard_command::exit::Failure;
 use hansard_domain::{ClusterId, ShardId};
 use hansard_evidence::{Checkpoint, History, Note, Origin, Verifier};
 use serde::Deserialize;
@@ -13,7 +14,6 @@ use serde::Deserialize;
 use super::copies::RecordCopy;
 use super::report::Report;
 use super::watch::Newest;
-use crate::exit::Failure;
 
 /// How many directory levels below the given path are searched.
 const MAX_DEPTH: usize = 6;
@@ -32,7 +32,7 @@ struct Message {
 
 /// The merged contents of all `--known` paths.
 #[derive(Default)]
-pub(super) struct TrustedState {
+pub struct TrustedState {
     /// The newest checkpoint of each audit log, and the trusted keys.
     pub(super) history: History,
     checkpoints: Vec<Checkpoint>,
@@ -98,7 +98,7 @@ pub(super) fn check_cluster_ids(report: &mut Report, known: &TrustedState, clust
 
 /// Reads trusted state from files and directories: state files of `hansard audit watch`, checkpoints of witnesses and
 /// exports, key lists, and the messages that a witness posted in another cluster's room.
-pub(super) fn read(paths: &[PathBuf]) -> Result<TrustedState> {
+pub fn read(paths: &[PathBuf]) -> Result<TrustedState> {
     let mut known = TrustedState::default();
     for path in paths {
         let mut found = TrustedState::default();
@@ -118,7 +118,7 @@ pub(super) fn read(paths: &[PathBuf]) -> Result<TrustedState> {
 }
 
 /// Adds the contents of `text` to `known`: either a checkpoint, or one key per line.
-pub(crate) fn learn(text: &str, known: &mut History) -> Result<()> {
+pub fn learn(text: &str, known: &mut History) -> Result<()> {
     if text.contains("\n\n\u{2014} ") {
         // A checkpoint that was posted as a message may have lost its last newline.
         return Ok(known.remember(&format!("{}\n", text.trim_end()))?);

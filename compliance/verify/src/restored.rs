@@ -1,13 +1,13 @@
 //! Reads the entry that marks a restore. It states which audit log was continued, and from which size.
 
 use chrono::DateTime;
+use hansard_command::text;
 use hansard_domain::meta::MetaAction;
 use hansard_domain::restored::Statement;
 use hansard_domain::{Body, Content, Header, Kind, ShardId, stored_text};
 use hansard_evidence::{Checkpoint, node_name};
 
 use super::trusted::TrustedState;
-use crate::output::render;
 
 /// Returns the restore statement of a `Restored` entry, or `None` for any other or a malformed entry.
 pub(super) fn statement(header: &Header, content: &[u8]) -> Option<Statement> {
@@ -50,7 +50,7 @@ pub(super) fn loss(header: &Header, body: &Body) -> Option<String> {
             (content.lost_office?, content.lost_since?.parse().ok()?)
         }
     };
-    Some(render::may_be_lost(&office, &render::utc_time(since_us), &render::utc_time(header.time_us)))
+    Some(text::may_be_lost(&office, &text::utc_time(since_us), &text::utc_time(header.time_us)))
 }
 
 /// Finds the restore or forced failover that ended the history to which a trusted checkpoint belongs. A failover keeps

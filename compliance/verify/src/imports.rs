@@ -2,13 +2,12 @@
 
 use std::collections::BTreeMap;
 
+use hansard_command::text;
 use hansard_domain::meta::MetaAction;
 use hansard_domain::meta::compliance::imports::ImportAction;
 use hansard_domain::meta::identity::AccountAction;
 use hansard_domain::{Body, Content, Header, Kind, PersonId};
 use serde_json::{Value, json};
-
-use crate::output::render;
 
 /// What the proof of an imported entry does not cover.
 pub(super) const NOT_WITNESSED: &str = "Hansard did not witness the original authors, times and texts";
@@ -72,10 +71,10 @@ impl Imports {
                 let operator = operator.to_string();
                 let by = self.names.get(&operator).map_or_else(|| operator.clone(), |it| format!("{it} ({operator})"));
                 let file = self.file_names.get(number).map_or_else(|| "a file".to_owned(), |name| format!("{name:?}"));
-                let time = render::utc_time(*time_us);
+                let time = text::utc_time(*time_us);
                 note += &format!(", begun at {time} by {by}, from {file} with SHA-256 {sha256}");
             }
-            notes.push(render::printable(&note));
+            notes.push(text::printable(&note));
         }
         let unknown = self.claims - self.by_number.values().map(|import| import.claims).sum::<u64>();
         if unknown > 0 {

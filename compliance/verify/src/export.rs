@@ -5,6 +5,7 @@ use std::fs;
 use std::path::{Path, PathBuf};
 
 use anyhow::{Context, Result, bail};
+use hansard_command::text;
 use hansard_domain::tree::Hash;
 use hansard_domain::{Body, ClusterId, Header, Kind, PersonId, RequestId, RoomId, ShardId};
 use hansard_evidence::{Checkpoint, Ledger, LedgerError, Note, Origin, Verifier};
@@ -16,7 +17,6 @@ use super::lines::{self, Expectations, FileFindings};
 use super::report::Report;
 use super::trusted::{TrustedState, check_cluster_ids};
 use super::{derived_files, restored};
-use crate::output::render;
 
 /// An upper bound on the time between the ends of an export's shards, in microseconds.
 const MAX_SHARD_SKEW_US: i64 = 60_000_000;
@@ -50,7 +50,7 @@ struct Export<'a> {
 }
 
 /// Verifies an export. It must be complete up to `until_us`, which defaults to the time of the export.
-pub(super) fn check(folder: &Path, known: &TrustedState, until_us: Option<i64>) -> Result<Report> {
+pub fn check(folder: &Path, known: &TrustedState, until_us: Option<i64>) -> Result<Report> {
     let manifest = Manifest::read(folder)?;
     if !manifest.complete {
         bail!("{} is incomplete; run the export again with the same --folder", folder.display());
@@ -247,7 +247,7 @@ impl Export<'_> {
                 let names: Vec<String> = by.into_iter().map(|node| self.ledger.name(node)).collect();
                 // In a partial export, the last entry is not necessarily the end of the audit log.
                 let until = last_us.filter(|_| self.manifest.is_full_export());
-                let until = until.map_or_else(String::new, |until| format!(" up to {}", render::utc_time(until)));
+                let until = until.map_or_else(String::new, |until| format!(" up to {}", text::utc_time(until)));
                 let summary = format!("shard {}: {size} entries{until}, signed by {}", origin.shard, names.join(", "));
                 self.report.details.push(summary);
             }

@@ -8,13 +8,13 @@ use std::path::Path;
 
 use anyhow::{Context, Result};
 use chrono::Utc;
+use hansard_command::exit::Failure;
+use hansard_command::text;
 use hansard_export::sums;
 use hansard_export::{Manifest, RELEASE};
 
 use super::imports::NOT_WITNESSED;
 use super::report::Report;
-use crate::exit::Failure;
-use crate::output::render;
 
 /// A blank for the signer to fill in.
 const OPEN: &str = "________________";
@@ -23,7 +23,7 @@ const OPEN: &str = "________________";
 ///
 /// # Errors
 /// Fails if `file` exists, since it may already be filled in.
-pub(super) fn write(file: &Path, folder: &Path, report: &Report) -> Result<()> {
+pub fn write(file: &Path, folder: &Path, report: &Report) -> Result<()> {
     let manifest = Manifest::read(folder)?;
     let text = text(&folder.display().to_string(), &manifest, &sums::hash(folder, "manifest.json")?, report)?;
     let mut out = match File::create_new(file) {
@@ -33,15 +33,14 @@ pub(super) fn write(file: &Path, folder: &Path, report: &Report) -> Result<()> {
         out => out.with_context(|| format!("cannot create {}", file.display()))?,
     };
     out.write_all(text.as_bytes()).with_context(|| format!("cannot write {}", file.display()))?;
-    eprintln!("wrote a draft certificate to {}; have a lawyer review it before signing", file.display());
     Ok(())
 }
 
 fn text(folder: &str, manifest: &Manifest, manifest_hash: &str, report: &Report) -> Result<String, std::fmt::Error> {
     let Manifest { cluster, release, sums, .. } = manifest;
     let made_by = if release.is_empty() { "an earlier release" } else { release };
-    let newest = report.until_us.map_or_else(|| "none".to_owned(), render::utc_time);
-    let now = render::utc_time(Utc::now().timestamp_micros());
+    let newest = report.until_us.map_or_else(|| "none".to_owned(), text::utc_time);
+    let now = text::utc_time(Utc::now().timestamp_micros());
     let mut out = format!(
         "DRAFT. The signer completes the lines marked {OPEN}. Have a lawyer review this first. Give the opposing \
          party\n\

@@ -14,7 +14,7 @@ use hansard_export::{Manifest, line, proofs, shard_file_path};
 use hansard_exporter::proofs::{Checkpoints, ShardEnd, ends};
 
 use super::{CLUSTER, SHARD, TEXTS, complete, entry, export, exports, findings, key, records, signer, tree, verify};
-use crate::verify::trusted::{self, TrustedState};
+use crate::trusted::{self, TrustedState};
 
 /// The id that the added shard had before it was placed again.
 const ABANDONED: ShardId = ShardId::from_bytes([2; 16]);

@@ -4,12 +4,14 @@ use std::path::PathBuf;
 
 use anyhow::Result;
 use clap::Args;
-use hansard_storage::{KeyFile, KeySource};
+use hansard_storage::{KeyFile, KeySource, OfflineStore};
+use hansard_verify::entry_proof::{self, ProvedEntry};
+use hansard_verify::{Report, certificate, data_directory, export, tiles, trusted};
 use prost_types::Timestamp;
+use serde_json::{Value, json};
 
-use super::{certificate, data_directory, entry_proof, export, tiles, trusted};
 use crate::exit::{Exit, Failure};
-use crate::output::Output;
+use crate::output::{Output, print};
 use crate::parse::timestamp::time;
 
 /// The arguments of `hansard audit verify`.
@@ -45,7 +47,7 @@ pub(crate) struct VerifyArgs {
     output: Output,
 }
 
-pub(crate) fn run(args: &VerifyArgs) -> Result<Exit> {
+pub(super) fn run(args: &VerifyArgs) -> Result<Exit> {
     let (path, known) = (&args.path, trusted::read(&args.known)?);
     let shown = path.display().to_string();
     let is_export = path.join("manifest.json").exists();
@@ -54,24 +56,62 @@ pub(crate) fn run(args: &VerifyArgs) -> Result<Exit> {
         return Err(Failure::usage(format!("{shown} {what}")).into());
     }
     if path.is_file() {
-        return entry_proof::verify(path, args.line.as_deref(), &known, args.output, args.strict);
+        return show_entry(&entry_proof::verify(path, args.line.as_deref(), &known, args.strict)?, args.output);
     }
     if is_export {
         let until_us = args.until.map(|until| until.seconds * 1_000_000 + i64::from(until.nanos) / 1_000);
         let report = export::check(path, &known, until_us)?;
-        let exit = report.show(&shown, args.output, args.strict)?;
+        let exit = show(&report, &shown, args)?;
         if let Some(file) = &args.certificate {
             certificate::write(file, path, &report)?;
+            eprintln!("wrote a draft certificate to {}; have a lawyer review it before signing", file.display());
         }
         return Ok(exit);
     }
     if path.join("IDENTITY").exists() {
         let keys = args.cluster_key.clone().map(|file| KeyFile(file).keyring()).transpose()?;
-        return data_directory::check(path, keys.as_ref(), &known)?.show(&shown, args.output, args.strict);
+        let store = OfflineStore::open(path, keys.as_ref())?
+            .ok_or_else(|| Failure::usage(format!("no node has ever run on {shown}")))?;
+        let report = data_directory::check(store.identity().cluster.unwrap_or_default(), store.shards(), &known)?;
+        return show(&report, &shown, args);
     }
     if let Some(report) = tiles::check(path, &known)? {
-        return report.show(&shown, args.output, args.strict);
+        return show(&report, &shown, args);
     }
     let what = "is not an export, a witness directory, a node data directory or a file from `hansard audit proof`";
     Err(Failure::usage(format!("{shown} {what}")).into())
+}
+
+/// Prints the report about `path`. Returns the summary as an error if the verification failed.
+fn show(report: &Report, path: &str, args: &VerifyArgs) -> Result<Exit> {
+    let (passed, summary) = (report.failure(args.strict).is_none(), report.summary(path, args.strict));
+    match args.output {
+        Output::Json => print::line(&report.to_json(path, args.strict).to_string())?,
+        Output::Table => {
+            report.notes().iter().try_for_each(|line| print::line(line))?;
+            if passed {
+                print::line(&summary)?;
+            }
+        }
+    }
+    if passed { Ok(Exit::Ok) } else { Err(Failure::refused(summary).into()) }
+}
+
+fn show_entry(ProvedEntry { line, signers, unchecked, summary }: &ProvedEntry, output: Output) -> Result<Exit> {
+    if output == Output::Json {
+        let entry: Value = serde_json::from_str(line)?;
+        let report = json!({ "passed": true, "summary": summary, "unchecked": unchecked.as_slice(), "entry": entry });
+        print::line(&report.to_string())?;
+        return Ok(Exit::Ok);
+    }
+    print::line(line)?;
+    print::line(match unchecked {
+        None => "signed with these trusted keys",
+        Some(_) => {
+            "signed with these unverified keys; compare them with keys that you trust, or pass those with --known"
+        }
+    })?;
+    signers.iter().try_for_each(|key| print::line(&format!("  {key}")))?;
+    print::line(summary)?;
+    Ok(Exit::Ok)
 }

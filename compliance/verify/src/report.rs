@@ -1,13 +1,11 @@
-//! The result of a verification, and its output.
+//! The result of a verification.
 
 use std::collections::BTreeSet;
 
-use anyhow::Result;
-use serde_json::json;
+use hansard_command::text;
+use serde_json::{Value, json};
 
 use super::imports::{Imports, NOT_WITNESSED};
-use crate::exit::{Exit, Failure};
-use crate::output::{Output, print, render};
 
 /// The maximum number of findings printed. The rest are only counted, since one fault can cause millions.
 const MAX_PRINTED_FINDINGS: usize = 20;
@@ -17,7 +15,7 @@ pub(super) const UNVERIFIED_KEYS: &str = "whether the signing keys belong to the
      --known with the output of `hansard audit keys`)";
 
 #[derive(Debug, Default)]
-pub(super) struct Report {
+pub struct Report {
     /// The number of entries whose hashes were computed.
     pub(super) entries: u64,
     pub(super) shards: usize,
@@ -46,47 +44,32 @@ pub(super) struct Report {
 }
 
 impl Report {
-    /// Prints the report about `path`.
-    ///
-    /// # Errors
-    /// Fails if there is a finding, or if `strict` is set and something could not be checked.
-    pub(super) fn show(&self, path: &str, output: Output, strict: bool) -> Result<Exit> {
-        let failure = self.failure(strict);
-        let summary = format!("{path} {}", failure.clone().unwrap_or_else(|| self.verdict()));
-        match output {
-            Output::Json => {
-                let report = json!({
-                    "passed": failure.is_none(), "summary": summary, "errors": self.findings,
-                    "unchecked": self.all_unchecked(), "unverifiedKeys": self.unverified_keys, "entries": self.entries,
-                    "selection": self.selection, "possibleLosses": self.losses, "details": self.details,
-                    "importedEntries": self.imports.claims, "imports": self.imports.to_json(),
-                });
-                print::line(&report.to_string())?;
-            }
-            Output::Table => {
-                self.print_details()?;
-                if failure.is_none() {
-                    print::line(&summary)?;
-                }
-            }
-        }
-        if failure.is_some() { Err(Failure::refused(summary).into()) } else { Ok(Exit::Ok) }
+    /// Returns the result for `path` in one message: the failure, or else what was verified.
+    pub fn summary(&self, path: &str, strict: bool) -> String {
+        format!("{path} {}", self.failure(strict).unwrap_or_else(|| self.verdict()))
     }
 
-    fn print_details(&self) -> Result<()> {
-        let imports = self.imports.notes();
-        for line in self.details.iter().chain(&imports).chain(&self.unchecked).chain(&self.masked_entry_notes()) {
-            print::line(line)?;
-        }
+    pub fn to_json(&self, path: &str, strict: bool) -> Value {
+        json!({
+            "passed": self.failure(strict).is_none(), "summary": self.summary(path, strict), "errors": self.findings,
+            "unchecked": self.all_unchecked(), "unverifiedKeys": self.unverified_keys, "entries": self.entries,
+            "selection": self.selection, "possibleLosses": self.losses, "details": self.details,
+            "importedEntries": self.imports.claims, "imports": self.imports.to_json(),
+        })
+    }
+
+    /// Returns the lines that precede the summary.
+    pub fn notes(&self) -> Vec<String> {
+        let mut lines =
+            [self.details.clone(), self.imports.notes(), self.unchecked.clone(), self.masked_entry_notes()].concat();
         if self.findings.is_empty() && !self.unverified_keys.is_empty() {
-            print::line(
-                "signed with these unverified keys. A forger could rewrite everything and sign it with other \
+            let warning = "signed with these unverified keys. A forger could rewrite everything and sign it with other \
                  keys. Compare them with a trusted copy of the output of `hansard audit keys`, or pass that file \
-                 with --known",
-            )?;
-            self.unverified_keys.iter().try_for_each(|key| print::line(&format!("  {key}")))?;
+                 with --known";
+            lines.push(warning.to_owned());
+            lines.extend(self.unverified_keys.iter().map(|key| format!("  {key}")));
         }
-        Ok(())
+        lines
     }
 
     /// Lists everything that could not be checked, including masked texts and signing keys.
@@ -103,7 +86,7 @@ impl Report {
 
     /// Returns the reason why verification fails, or `None` if it passes. With `strict`, anything unchecked is a
     /// failure too.
-    pub(super) fn failure(&self, strict: bool) -> Option<String> {
+    pub fn failure(&self, strict: bool) -> Option<String> {
         if self.findings.is_empty() {
             let unchecked = self.all_unchecked().join("; ");
             return (strict && !unchecked.is_empty()).then(|| format!("{STRICT_FAILURE}: {unchecked}"));
@@ -130,7 +113,7 @@ impl Report {
     /// Returns the summary of a verification without findings: what was verified, and up to when.
     pub(super) fn verdict(&self) -> String {
         let Self { entries, shards, rooms, selection, until_us, masked, .. } = self;
-        let until = until_us.map_or_else(String::new, |until_us| format!(", up to {}", render::utc_time(until_us)));
+        let until = until_us.map_or_else(String::new, |until_us| format!(", up to {}", text::utc_time(until_us)));
         let claims = match self.imports.claims {
             0 => String::new(),
             count => format!(". {count} entries are imported claims: {NOT_WITNESSED}"),
