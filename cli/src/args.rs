@@ -10,7 +10,7 @@ use clap_complete::Shell;
 use hansard_loadtest::LoadCommand;
 
 use crate::audit::AuditCommand;
-use crate::backup::{BackupCommand, RecoverArgs, RecoverOfficeArgs};
+use crate::backups::{BackupCommand, RecoverArgs, RecoverOfficeArgs};
 use crate::client::ClientCommand;
 use crate::dev::DevArgs;
 use crate::exit;

@@ -2,7 +2,7 @@
 
 mod args;
 mod audit;
-mod backup;
+mod backups;
 mod client;
 mod connect;
 mod dev;
@@ -53,9 +53,9 @@ fn run(command: Command) -> Result<Exit> {
     match command {
         Command::Node(args) => runtime(serve::node::run(*args)),
         Command::Router(args) => runtime(serve::router::run(*args)),
-        Command::Backup(command) => runtime(backup::run(command)),
-        Command::Recover(args) => runtime(backup::recover(*args)),
-        Command::RecoverOffice(args) => runtime(backup::recover_office(*args)),
+        Command::Backup(command) => runtime(backups::run(command)),
+        Command::Recover(args) => runtime(backups::recover(*args)),
+        Command::RecoverOffice(args) => runtime(backups::recover_office(*args)),
         Command::Dev(args) => runtime(dev::run(args)),
         Command::Worker(command) => runtime(worker::run(command)),
         Command::Token(command) => runtime(token::run(command)),

@@ -25,7 +25,7 @@ use self::figures::FiguresArgs;
 use self::files::FilesArgs;
 use self::search::SearchArgs;
 use self::witness::WitnessArgs;
-use crate::backup::schedule::{self, ScheduleArgs};
+use crate::backups::schedule::{self, ScheduleArgs};
 use crate::exit::{Exit, Failure};
 use crate::output::render;
 use crate::settings::digest::DigestSettings;

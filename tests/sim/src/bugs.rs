@@ -33,8 +33,8 @@ const ELSEWHERE: [(Bug, &str); 15] = [
     (Bug::BranchLeavesConfinement, "node/src/rpc/edge/rooms/branches.rs"),
     (Bug::WorkerKeepsOldShardList, "workers/record/src/locations.rs"),
     (Bug::PartMissingLooksComplete, "node/src/search_workers/tests.rs"),
-    (Bug::ManifestWithoutNewShard, "cli/src/backup/point.rs"),
-    (Bug::ErasureOfOtherPartForgotten, "cli/src/backup/catalog_tests.rs"),
+    (Bug::ManifestWithoutNewShard, "workers/backup/src/point.rs"),
+    (Bug::ErasureOfOtherPartForgotten, "workers/backup/src/catalog_tests.rs"),
     (Bug::RestoreDropsConfinement, "domain/src/properties/shards.rs"),
 ];
 

@@ -7,7 +7,7 @@ use crate::{finding::Finding, tree::Tree};
 
 /// Each crate, by the last component of its folder, with the workspace crates that it may depend on. Crates under
 /// `tests/` use [`TESTS`] instead.
-const LAYERS: [(&str, &[&str]); 39] = [
+const LAYERS: [(&str, &[&str]); 40] = [
     ("allocator", &[]),
     ("domain", &[]),
     ("failpoint", &[]),
@@ -60,11 +60,13 @@ const LAYERS: [(&str, &[&str]); 39] = [
     ("command", &["domain", "runtime"]),
     ("exporter", &["command", "domain", "evidence", "export", "files", "record"]),
     ("verify", &["client", "command", "domain", "evidence", "export", "exporter", "record", "runtime"]),
+    ("backup", &["command", "domain", "files", "node", "objects", "record", "runtime", "storage"]),
     (
         "cli",
         &[
             "allocator",
             "antivirus",
+            "backup",
             "client",
             "command",
             "digest",
@@ -128,7 +130,7 @@ const RESERVED: [(&str, &[&str], &str); 3] = [
     ("openraft", &["node"], "node is the sole user of openraft, whose API changes often"),
     (
         "anyhow",
-        &["cli", "command", "exporter", "loadtest", "verify", "xtask"],
+        &["backup", "cli", "command", "exporter", "loadtest", "verify", "xtask"],
         "libraries have typed errors (thiserror), unless they implement commands",
     ),
 ];

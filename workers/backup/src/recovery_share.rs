@@ -3,31 +3,36 @@
 use std::collections::BTreeMap;
 
 use anyhow::Result;
+use hansard_command::exit::Failure;
 use hansard_domain::ShardId;
 use hansard_node::NodeConfig;
-use hansard_node::rebuild::{Contents, Rebuild, RestoreOptions, SurvivingData};
+use hansard_node::rebuild::{Contents, Rebuild, RestoreOptions, SurvivingCopy, SurvivingData};
 use tokio::task::block_in_place;
 
 use super::catalog::{Catalog, RestorePoint};
 use super::restore::{erasures_of_released, restore_into, sources};
-use crate::exit::Failure;
 
 /// The backup of a shard without a surviving replica.
-pub(super) struct BackupCopy {
+pub struct BackupCopy {
     pub(super) point: RestorePoint,
     /// The time up to which the shard is complete, in microseconds UTC.
-    pub(super) until_us: i64,
+    pub until_us: i64,
 }
 
-pub(super) struct Share<'a> {
+pub struct Share<'a> {
     /// The names of the shards. Every node loads `meta`, but only the first keeps it.
-    pub(super) shards: BTreeMap<ShardId, String>,
-    pub(super) remains: Option<&'a SurvivingData>,
-    pub(super) backups: BTreeMap<ShardId, BackupCopy>,
+    pub shards: BTreeMap<ShardId, String>,
+    pub remains: Option<&'a SurvivingData>,
+    pub backups: BTreeMap<ShardId, BackupCopy>,
     catalog: Option<Catalog>,
 }
 
 impl<'a> Share<'a> {
+    /// Returns the shards that have a surviving replica, each with its best copy.
+    pub fn surviving(&self) -> impl Iterator<Item = (&ShardId, &SurvivingCopy)> {
+        self.remains.iter().flat_map(|remains| &remains.shards).filter(|(shard, _)| self.shards.contains_key(shard))
+    }
+
     /// Looks in `stores` for the shards of `cluster` that `remains` lacks.
     pub(super) async fn find(
         shards: BTreeMap<ShardId, String>,

@@ -9,6 +9,7 @@ use std::time::Duration;
 use anyhow::{Context, Result, bail};
 use chrono::{DateTime, NaiveDateTime, TimeDelta, Utc};
 use futures_util::{StreamExt, TryStreamExt, stream};
+use hansard_command::exit::Failure;
 use hansard_domain::part::Part;
 use hansard_objects::{Credentials, Location, ObjectInfo, Objects, ObjectsError};
 use hansard_runtime::{Entropy, OsEntropy};
@@ -16,7 +17,6 @@ use hansard_runtime::{Entropy, OsEntropy};
 use super::layout;
 use super::manifest::{Manifest, format_time};
 use super::pack::create;
-use crate::exit::Failure;
 
 const ID_TIME_FORMAT: &str = "%Y%m%dT%H%M%S%.3fZ";
 
@@ -315,9 +315,9 @@ mod tests {
     use hansard_record::ConsistentPoint;
 
     use super::*;
-    use crate::backup::erasures;
-    use crate::backup::manifest::{ErasedMessages, Shard};
-    use crate::backup::pack::StoredObject;
+    use crate::erasures;
+    use crate::manifest::{ErasedMessages, Shard};
+    use crate::pack::StoredObject;
 
     const SHARD: ShardId = ShardId::from_bytes([2; 16]);
 

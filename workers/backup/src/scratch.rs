@@ -7,8 +7,7 @@ use std::os::unix::fs::{DirBuilderExt, MetadataExt};
 use std::path::{Path, PathBuf};
 
 use anyhow::{Context, Result};
-
-use crate::exit::Failure;
+use hansard_command::exit::Failure;
 
 const NAME: &str = "hansard-verify";
 

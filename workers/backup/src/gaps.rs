@@ -3,32 +3,23 @@
 use std::collections::BTreeSet;
 
 use anyhow::Result;
-use clap::Args;
 use futures_util::TryStreamExt;
+use hansard_command::exit::Failure;
 use hansard_domain::ShardId;
 use hansard_node::rebuild::GivenUp;
 
 use super::catalog::{Catalog, RestorePoint, read_intact, shard_list};
 use super::manifest::{Shard, format_time};
-use super::store_args::PointArgs;
-use crate::exit::Failure;
 
-/// The options that give shards up.
-#[derive(Debug, Args)]
-pub(crate) struct GiveUpArgs {
-    /// Replace the shard with this number by an empty one. WARNING: the new cluster has neither its rooms nor its audit
-    /// log. The decision is recorded permanently. Can be repeated.
-    #[arg(long, value_name = "SHARD")]
-    give_up_shard: Vec<usize>,
-    /// End the confinement of the shards that are given up. Their new content can then be stored at any site.
-    #[arg(long, requires = "give_up_shard")]
-    unconfine: bool,
-}
-
-impl GiveUpArgs {
-    pub(super) fn given_up(&self) -> GivenUp {
-        GivenUp { ordinals: self.give_up_shard.iter().copied().collect(), unconfine: self.unconfine }
-    }
+/// The choice of a restore point.
+pub struct PointChoice<'a> {
+    pub stores: &'a [String],
+    /// The backup's id. The default is the latest complete backup.
+    pub id: Option<&'a str>,
+    /// The time at which the restore stops, in microseconds UTC.
+    pub moment: Option<i64>,
+    /// Whether a shard that the backup lacks is taken from its newest earlier copy.
+    pub allow_older_shards: bool,
 }
 
 pub(super) fn warn_of_loss(given_up: &GivenUp) {
@@ -43,12 +34,12 @@ fn is_kept(given_up: &BTreeSet<usize>, shard: &Shard) -> bool {
 
 impl Catalog {
     /// Finds the requested restore point, with a copy of each shard that is not given up.
-    pub(super) async fn choose(&self, args: &PointArgs, given_up: &BTreeSet<usize>) -> Result<RestorePoint> {
-        let (id, wanted) = (args.id.as_deref(), |shard: &Shard| is_kept(given_up, shard));
-        if !args.allow_older_shards {
-            return self.find(id, args.moment, &wanted).await;
+    pub(super) async fn choose(&self, choice: &PointChoice<'_>, given_up: &BTreeSet<usize>) -> Result<RestorePoint> {
+        let (id, wanted) = (choice.id, |shard: &Shard| is_kept(given_up, shard));
+        if !choice.allow_older_shards {
+            return self.find(id, choice.moment, &wanted).await;
         }
-        let point = self.with_older_shards(self.find(id, args.moment, &|_| false).await?, given_up).await?;
+        let point = self.with_older_shards(self.find(id, choice.moment, &|_| false).await?, given_up).await?;
         let missing = self.missing(&point, &wanted).await?;
         if missing.is_empty() {
             return Ok(point);

@@ -5,6 +5,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use anyhow::Result;
+use hansard_command::exit::Failure;
 use hansard_domain::part::Part;
 use hansard_record::ShardInfo;
 
@@ -12,7 +13,6 @@ use super::catalog::Catalog;
 use super::layout::part_in;
 use super::manifest::Manifest;
 use super::repository::{Repository, chains};
-use crate::exit::Failure;
 
 impl Repository {
     /// Opens all parts that this repository's store has, starting with the top level.
@@ -107,7 +107,7 @@ mod tests {
     use hansard_domain::ShardId;
 
     use super::*;
-    use crate::backup::testing::Store;
+    use crate::testing::Store;
 
     // Promise backups-restore.
     #[tokio::test]

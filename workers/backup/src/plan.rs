@@ -1,4 +1,4 @@
-//! `hansard backup plan`: fixes the restore point and the nodes for a restore on several nodes at once.
+//! Fixes the restore point and the nodes for a restore on several nodes at once.
 //!
 //! The new cluster id and the node ids are hashes of the whole plan. Nodes that were restored from different plans thus
 //! belong to different clusters, and refuse each other.
@@ -8,8 +8,8 @@ use std::path::Path;
 
 use anyhow::{Context, Result, bail};
 use aws_lc_rs::digest::{self, SHA256};
-use clap::Args;
 use data_encoding::HEXLOWER;
+use hansard_command::exit::Failure;
 use hansard_domain::limits::MAX_NODE_TEXT_BYTES;
 use hansard_domain::meta::{MetaView, NodeInfo};
 use hansard_domain::part::MAX_PARTS;
@@ -19,35 +19,30 @@ use hansard_runtime::{Entropy, OsEntropy};
 use serde::{Deserialize, Serialize};
 
 use super::catalog::Catalog;
-use super::gaps::{GiveUpArgs, warn_of_loss};
-use super::manifest::{Manifest, format_time};
+use super::gaps::{PointChoice, warn_of_loss};
+use super::manifest::Manifest;
 use super::restore::refusal;
-use super::store_args::PointArgs;
-use crate::exit::{Exit, Failure};
-use crate::output::print;
 
 const VERSION: u32 = 1;
 
-#[derive(Debug, Args)]
-pub(crate) struct PlanArgs {
-    #[command(flatten)]
-    point: PointArgs,
-    #[command(flatten)]
-    lost: GiveUpArgs,
-    /// A node that restores a share of the shards, with the `name`, `site` and advertised address from its settings.
-    /// Pass it once for each node. The first also restores the meta shard.
-    #[arg(long, value_name = "NAME,SITE,HOST:PORT", value_parser = planned_node, required = true)]
-    node: Vec<PlannedNode>,
+/// A new plan, with the facts that an operator should check.
+pub struct Planned {
+    pub file: PlanFile,
+    pub cluster: ClusterId,
+    /// The time of the restore point, in microseconds UTC.
+    pub until_us: i64,
+    /// The name of each node, with the number of room shards that it restores.
+    pub shares: Vec<(String, usize)>,
 }
 
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
-pub(super) struct PlanFile {
+pub struct PlanFile {
     version: u32,
     /// A random value, so that two restores of one backup create different clusters.
     nonce: String,
     /// The id of the restore point.
-    pub(super) backup: String,
+    pub backup: String,
     /// An earlier time at which the restore stops, in microseconds UTC.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(super) moment_us: Option<i64>,
@@ -69,13 +64,14 @@ pub(super) struct PlanFile {
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
-pub(super) struct PlannedNode {
-    pub(super) name: String,
+pub struct PlannedNode {
+    pub name: String,
     site: String,
     address: String,
 }
 
-fn planned_node(text: &str) -> Result<PlannedNode, String> {
+/// Parses `NAME,SITE,HOST:PORT`.
+pub fn planned_node(text: &str) -> Result<PlannedNode, String> {
     let has_port = |address: &str| address.rsplit_once(':').is_some_and(|(_, port)| port.parse::<u16>().is_ok());
     match text.split(',').map(str::trim).collect::<Vec<_>>()[..] {
         [name, site, address] if has_port(address) => {
@@ -85,16 +81,18 @@ fn planned_node(text: &str) -> Result<PlannedNode, String> {
     }
 }
 
-pub(super) fn assignment(text: &str) -> Result<(usize, PlannedNode), String> {
+/// Parses `SHARD=NAME,SITE,HOST:PORT`.
+pub fn assignment(text: &str) -> Result<(usize, PlannedNode), String> {
     let parts = text.split_once('=').and_then(|(shard, node)| Some((shard.trim().parse().ok()?, node)));
     let (ordinal, node) = parts.ok_or("expected SHARD=NAME,SITE,HOST:PORT, such as 4=node2,denver,node2:7400")?;
     Ok((ordinal, planned_node(node)?))
 }
 
-pub(super) async fn run(args: PlanArgs) -> Result<Exit> {
-    check_nodes(&args.node)?;
-    let GivenUp { ordinals: given_up, unconfine } = args.lost.given_up();
-    let point = Catalog::open(&args.point.places.store).await?.choose(&args.point, &given_up).await?;
+/// Plans a restore on `nodes`, of which the first restores `meta`.
+pub async fn make(choice: &PointChoice<'_>, nodes: Vec<PlannedNode>, given_up: GivenUp) -> Result<Planned> {
+    check_nodes(&nodes)?;
+    let GivenUp { ordinals: given_up, unconfine } = given_up;
+    let point = Catalog::open(choice.stores).await?.choose(choice, &given_up).await?;
     // One of the positions is that of `meta`.
     if let Some(unknown) = given_up.range(point.manifest.positions().count().saturating_sub(1)..).next() {
         return Err(refusal(RebuildError::UnknownShard(*unknown)).into());
@@ -105,8 +103,8 @@ pub(super) async fn run(args: PlanArgs) -> Result<Exit> {
         nonce,
         backup,
         moment_us: point.moment_us,
-        nodes: args.node,
-        allow_older_shards: args.point.allow_older_shards,
+        nodes,
+        allow_older_shards: choice.allow_older_shards,
         given_up,
         unconfine,
         ..PlanFile::default()
@@ -114,17 +112,8 @@ pub(super) async fn run(args: PlanArgs) -> Result<Exit> {
     let plan = file.plan()?;
     warn_of_loss(&plan.given_up);
     let shares = shares(&plan, &point.manifest).map_err(refusal)?;
-    eprintln!(
-        "backup {} will be restored up to {} as cluster {}",
-        file.backup,
-        format_time(point.until_us()),
-        plan.cluster
-    );
-    for (node, count) in plan.nodes.iter().zip(shares) {
-        eprintln!("{} restores {count} of the shards", node.name);
-    }
-    print::line(&serde_json::to_string_pretty(&file)?)?;
-    Ok(Exit::Ok)
+    let shares = plan.nodes.into_iter().map(|node| node.name).zip(shares).collect();
+    Ok(Planned { file, cluster: plan.cluster, until_us: point.until_us(), shares })
 }
 
 /// Returns the number of room shards that each node restores.

@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 use std::time::Duration;
 
 use anyhow::Result;
+use hansard_command::exit::Failure;
 use hansard_domain::ShardId;
 use hansard_domain::level::{ADDED_SHARDS, LOST_SHARDS};
 use hansard_domain::part::Part;
@@ -19,7 +20,6 @@ use super::pack::Throttle;
 use super::point::find_unreachable;
 use super::repository::Repository;
 use super::{cursors, keys};
-use crate::exit::Failure;
 
 pub(super) struct BackupJob<'a> {
     pub(super) record: &'a Record,

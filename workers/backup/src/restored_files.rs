@@ -18,12 +18,12 @@ use super::catalog::{Catalog, RestorePoint};
 const MAX_NAMED: u64 = 20;
 
 #[derive(Clone, Copy, Debug, Default)]
-pub(super) struct FileCounts {
-    pub(super) intact: u64,
+pub struct FileCounts {
+    pub intact: u64,
     /// The files that the backup should have, but that are missing or damaged.
-    pub(super) lost: u64,
+    pub lost: u64,
     /// The files of shards that were backed up without attachments.
-    pub(super) excluded: u64,
+    pub excluded: u64,
 }
 
 /// Verifies the attachments of `shards`. With `target`, also copies the intact ones to it.

@@ -265,13 +265,13 @@ impl Manifest {
 }
 
 /// Formats microseconds UTC as RFC 3339.
-pub(super) fn format_time(us: i64) -> String {
+pub fn format_time(us: i64) -> String {
     let time = DateTime::from_timestamp_micros(us);
     time.map_or_else(|| format!("{us} us"), |time| time.to_rfc3339_opts(SecondsFormat::Micros, true))
 }
 
 /// Parses a time into microseconds UTC. Accepts RFC 3339, or a time without a zone, which is taken as UTC.
-pub(super) fn moment(text: &str) -> Result<i64, String> {
+pub fn moment(text: &str) -> Result<i64, String> {
     let zoned = DateTime::parse_from_rfc3339(text).map(|time| time.timestamp_micros());
     let plain = |form| NaiveDateTime::parse_from_str(text, form).map(|time| time.and_utc().timestamp_micros());
     let plain = || plain("%Y-%m-%dT%H:%M:%S").or_else(|_| plain("%Y-%m-%d %H:%M:%S"));

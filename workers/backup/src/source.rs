@@ -3,13 +3,13 @@
 use std::sync::Arc;
 
 use anyhow::Result;
+use hansard_command::exit::Failure;
 use hansard_domain::ShardId;
 
 use super::log_gaps;
 use super::manifest::{Manifest, Shard};
 use super::pack::StoredObject;
 use super::repository::Repository;
-use crate::exit::Failure;
 
 #[derive(Clone)]
 pub(super) struct Source {

@@ -6,7 +6,7 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use anyhow::{Context, Result};
-use clap::Args;
+use hansard_command::exit::Failure;
 use hansard_domain::content::{self, Content};
 use hansard_domain::{Kind, RoomId, Selector, ShardId};
 use hansard_files::{Files, Stores};
@@ -18,23 +18,20 @@ use super::catalog::Catalog;
 use super::layout;
 use super::manifest::{CopiedFiles, Manifest};
 use super::pack::Throttle;
-use crate::exit::Failure;
 
 const FOLDER: &str = "attachments";
 /// How long a scheduled backup copies one shard's files.
 const TIME_LIMIT: Duration = Duration::from_secs(60);
 
-#[derive(Debug, Args)]
-pub(crate) struct FileStoreArgs {
-    /// Include attachments. This is the routers' file store: a directory, or s3://BUCKET/PREFIX.
-    #[arg(long, value_name = "PLACE")]
-    files: Option<String>,
-    /// With --files: the stores for the files of confined shards, as in the routers' setting `site_files`.
-    #[arg(long, value_delimiter = ',', value_name = "SITE=PLACE,...")]
-    site_files: Vec<String>,
+/// The locations of the routers' file stores.
+pub struct FileStores<'a> {
+    /// The main store. Without it, attachments are left out.
+    pub files: Option<&'a str>,
+    /// The stores for the files of confined shards, each as `SITE=PLACE`.
+    pub site_files: &'a [String],
 }
 
-impl FileStoreArgs {
+impl FileStores<'_> {
     /// Opens the stores that a restore fills. Both flags are also node settings, which a script may pass to any restore.
     /// They are therefore ignored if there are no attachments to restore.
     pub(super) async fn create_for_restore(&self, catalog: &Catalog) -> Result<Option<Stores>> {
@@ -51,11 +48,7 @@ impl FileStoreArgs {
 
     /// Opens the stores, and creates the directories that are missing.
     fn create(&self) -> Result<Option<Stores>> {
-        self.files
-            .as_deref()
-            .map(|files| Stores::open(files, &self.site_files))
-            .transpose()
-            .context("bad configuration: files")
+        self.files.map(|files| Stores::open(files, self.site_files)).transpose().context("bad configuration: files")
     }
 
     /// Opens the stores. Each must exist, because a mistyped directory would look like a store without files.
@@ -64,7 +57,7 @@ impl FileStoreArgs {
             return Err(Failure::usage("--site-files needs --files; pass the routers' main file store too").into());
         }
         let site_places = self.site_files.iter().filter_map(|item| Some(item.split_once('=')?.1));
-        for place in site_places.chain(self.files.as_deref()) {
+        for place in site_places.chain(self.files) {
             if matches!(place.parse(), Ok(Location::Directory(path)) if !path.is_dir()) {
                 anyhow::bail!("bad configuration: {place} is not a directory; pass the routers' file store");
             }
@@ -101,8 +94,8 @@ pub(super) enum Extent {
 }
 
 impl AttachmentCopier {
-    pub(super) fn open(args: &FileStoreArgs, store: &Location, extent: Extent) -> Result<Option<Self>> {
-        let Some(stores) = args.open()? else { return Ok(None) };
+    pub(super) fn open(files: &FileStores<'_>, store: &Location, extent: Extent) -> Result<Option<Self>> {
+        let Some(stores) = files.open()? else { return Ok(None) };
         Ok(Some(Self { stores, copy: open_copy(store)?, extent }))
     }
 

@@ -9,6 +9,7 @@ use std::sync::Arc;
 
 use anyhow::{Context, Result};
 use futures_util::{Stream, StreamExt, TryStreamExt, stream};
+use hansard_command::exit::Failure;
 use hansard_domain::ShardId;
 use hansard_domain::bug::{self, Bug};
 use hansard_node::rebuild::Erasure;
@@ -21,7 +22,6 @@ use super::manifest::{Manifest, Shard};
 use super::point::has_meta;
 use super::repository::Repository;
 use super::source::Source;
-use crate::exit::Failure;
 
 /// The number of manifests read concurrently.
 const READ_CONCURRENCY: usize = 32;
@@ -390,7 +390,7 @@ impl RestorePoint {
 }
 
 /// Lists shard names, shortening a long list.
-pub(super) fn shard_list(names: &[String]) -> String {
+pub fn shard_list(names: &[String]) -> String {
     let named = names[..names.len().min(MAX_NAMED_SHARDS)].join(", ");
     match names.len() {
         1 => format!("shard {named}"),

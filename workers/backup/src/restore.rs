@@ -3,11 +3,14 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
+use std::time::Duration;
 
 use anyhow::{Context, Result, bail};
 use chrono::Utc;
 use data_encoding::HEXLOWER;
 use futures_util::{StreamExt, stream};
+use hansard_command::exit::Failure;
+use hansard_command::progress::with_progress;
 use hansard_domain::meta::MetaView;
 use hansard_domain::{ClusterId, ShardId};
 use hansard_files::Stores;
@@ -19,19 +22,23 @@ use tokio::task::{JoinSet, block_in_place};
 
 use super::catalog::{Catalog, RestorePoint};
 use super::keys;
+use super::manifest::format_time;
 use super::pack::{StoredObject, open};
 use super::repository::Repository;
 use super::restored_files::{self, FileCounts};
 use super::source::Source;
-use crate::exit::Failure;
-use crate::output::print;
-use crate::output::progress::with_progress;
 
 /// The number of shards restored concurrently. Each needs a thread to apply its log.
 const SHARD_CONCURRENCY: usize = 2;
 
 /// The number of objects read ahead for each shard.
 const READ_AHEAD: usize = 3;
+
+/// The maximum difference between two correct clocks.
+const CLOCK_TOLERANCE: Duration = Duration::from_secs(60);
+
+/// Receives the numbers of the attachments that were restored to the stores.
+pub type OnFiles = fn(FileCounts, &Stores) -> Result<()>;
 
 /// Chooses the room shards to rebuild, given the restored state of `meta`.
 type Choice<'a> = &'a dyn Fn(&Rebuild, &MetaView) -> Result<Vec<ShardId>>;
@@ -49,7 +56,7 @@ pub(super) async fn restore(
     catalog: &Catalog,
     later: &[Catalog],
     point: &RestorePoint,
-    (config, files): (&NodeConfig, Option<&Stores>),
+    (config, files): (&NodeConfig, Option<(&Stores, OnFiles)>),
     plan: Option<RestorePlan>,
     given_up: GivenUp,
     mut options: RestoreOptions,
@@ -59,9 +66,9 @@ pub(super) async fn restore(
         Ok(rebuild.own_shards(view).map_err(refusal)?.into_iter().filter(|shard| !empty.contains(shard)).collect())
     };
     let (rebuild, entries, shards) = load(catalog, point, config, plan, given_up.clone(), &choose).await?;
-    if let Some(stores) = files {
-        match Box::pin(restored_files::process(&rebuild, (catalog, point), &shards, files)).await {
-            Ok(counts) => report_restored(counts, stores)?,
+    if let Some((stores, on_files)) = files {
+        match Box::pin(restored_files::process(&rebuild, (catalog, point), &shards, Some(stores))).await {
+            Ok(counts) => on_files(counts, stores)?,
             Err(error) => {
                 discard(rebuild);
                 return Err(error.context("nothing was restored; without --files, only the messages are restored"));
@@ -75,14 +82,6 @@ pub(super) async fn restore(
     options.erasures.extend(released);
     let options = RestoreOptions { now_us: Utc::now().timestamp_micros(), ..options };
     Ok((entries, block_in_place(|| rebuild.finish(&options, &OsEntropy))?))
-}
-
-fn report_restored(counts: FileCounts, stores: &Stores) -> Result<()> {
-    if let missing @ 1.. = counts.lost + counts.excluded {
-        eprintln!("warning: the backup lacks {missing} attachments; take them from another copy of the file store");
-    }
-    let places: Vec<&str> = stores.all().iter().map(|store| store.location()).collect();
-    print::line(&format!("restored {} attachments to {}", counts.intact, places.join(", ")))
 }
 
 /// Restores `meta` and the chosen room shards, and deletes them again. Returns the number of audit log entries,
@@ -196,6 +195,20 @@ pub(super) async fn sources(
         bytes = source.objects(*shard).map(|object| object.bytes).fold(bytes, u64::saturating_add);
     }
     Ok((sources, bytes))
+}
+
+/// Warns if the restored state is dated in the future. This is not an error, since the cluster's clocks may have been
+/// ahead.
+pub(super) fn warn_if_in_future(until_us: i64) {
+    let now_us = Utc::now().timestamp_micros();
+    if until_us > now_us + CLOCK_TOLERANCE.as_micros() as i64 {
+        eprintln!(
+            "note: the restored data runs up to {}, but this machine's clock shows {}. If this clock is wrong, \
+             correct it and start again; otherwise old tokens would remain valid",
+            format_time(until_us),
+            format_time(now_us)
+        );
+    }
 }
 
 /// Converts the error about a shard that is unknown, or that no node may hold.

@@ -1,11 +1,10 @@
 //! Validates the names of the two operators who authorise a restore.
 
 use anyhow::Result;
+use hansard_command::exit::Failure;
 use hansard_domain::restored;
 
-use crate::exit::Failure;
-
-pub(super) fn two_names(by: &[String]) -> Result<[String; 2]> {
+pub fn two_names(by: &[String]) -> Result<[String; 2]> {
     match by {
         [one, other]
             if one.trim() != other.trim() && restored::is_valid_text(one) && restored::is_valid_text(other) =>

@@ -80,8 +80,8 @@ fn as_damage(error: anyhow::Error) -> Result<String> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::backup::pack::StoredObject;
-    use crate::backup::testing::Store;
+    use crate::pack::StoredObject;
+    use crate::testing::Store;
 
     /// Lists an object that the store does not have.
     fn lose_object(manifest: &mut Manifest) {

@@ -1,50 +1,35 @@
-//! `hansard worker backup`: takes backups at an interval, prunes old ones, and reports its progress as cursors.
+//! Takes backups at an interval, prunes old ones, and reports its progress as cursors.
 
 use std::time::{Duration, Instant};
 
 use anyhow::Result;
-use clap::Args;
+use hansard_command::exit::{Exit, Failure, until_stopped};
 use hansard_node::rebuild::BACKUPS;
-use hansard_record::RecordError;
-use hansard_runtime::telemetry;
+use hansard_record::{Record, RecordError};
 
-use super::attachments::{AttachmentCopier, Extent, FileStoreArgs};
+use super::attachments::{AttachmentCopier, Extent, FileStores};
 use super::cursors;
 use super::job::BackupJob;
 use super::manifest::Manifest;
-use super::store_args::StoreArgs;
-use crate::exit::{Exit, Failure, until_stopped};
-use crate::parse::duration;
-use crate::settings::worker::WorkerArgs;
+use super::target::Target;
 
-/// The arguments of `hansard worker backup`.
-#[derive(Debug, Args)]
-pub(crate) struct ScheduleArgs {
-    #[command(flatten)]
-    place: StoreArgs,
-    #[command(flatten)]
-    files: FileStoreArgs,
-    /// A name that distinguishes this schedule from others on the same cluster. Its parts share the name. Metrics and
-    /// alerts show it as `backup-NAME` [default: the bucket name, or none for a directory].
-    #[arg(long, value_name = "NAME", value_parser = schedule_name)]
-    name: Option<String>,
-    /// The interval between backups. A disaster can lose all changes since the last backup.
-    #[arg(long, value_name = "DURATION", default_value = "1m", value_parser = duration::parse)]
-    every: Duration,
+pub struct Schedule<'a> {
+    pub target: Target<'a>,
+    pub files: FileStores<'a>,
+    /// The result of [`worker_name`].
+    pub worker: &'a str,
+    /// The interval between backups.
+    pub every: Duration,
     /// The interval between full backups.
-    #[arg(long, value_name = "DURATION", default_value = "1d", value_parser = duration::parse)]
-    full_every: Duration,
-    /// Permanently delete backups older than this. The latest full backup is always kept.
-    #[arg(long, value_name = "DURATION", default_value = "30d", value_parser = duration::parse)]
-    keep: Duration,
-    /// Limit the read rate, in MiB per second [default: unlimited].
-    #[arg(long, value_name = "MIB")]
-    pace: Option<u64>,
-    #[command(flatten)]
-    common: WorkerArgs,
+    pub full_every: Duration,
+    /// The age after which backups are deleted.
+    pub keep: Duration,
+    /// The limit on the read rate, in MiB per second.
+    pub pace: Option<u64>,
 }
 
-fn schedule_name(text: &str) -> Result<String, String> {
+/// Validates the name that distinguishes a schedule from others.
+pub fn schedule_name(text: &str) -> Result<String, String> {
     let fits = |byte: u8| byte.is_ascii_alphanumeric() || b"-_.".contains(&byte);
     match (1..=64).contains(&text.len()) && text.bytes().all(fits) {
         true => Ok(text.to_owned()),
@@ -53,7 +38,7 @@ fn schedule_name(text: &str) -> Result<String, String> {
 }
 
 /// Returns the worker name under which a schedule's cursors record its progress.
-fn worker_name(name: Option<&str>, store: &str) -> String {
+pub fn worker_name(name: Option<&str>, store: &str) -> String {
     let bucket = || store.strip_prefix("s3://")?.split(['/', '?']).next();
     name.or_else(bucket).map_or_else(|| BACKUPS.to_owned(), |name| format!("{BACKUPS}-{name}"))
 }
@@ -65,31 +50,27 @@ const MAX_UNCHECKED_BACKUPS: u32 = 10;
 const MAX_CHECK_INTERVAL: Duration = Duration::from_secs(600);
 
 /// Takes backups until a stop signal arrives. A failed backup is logged and retried, unless the error is permanent.
-pub(crate) async fn run(args: ScheduleArgs) -> Result<Exit> {
-    let (record, telemetry) = args.common.connect()?;
-    let record = record.for_any_kind();
-    let worker = worker_name(args.name.as_deref(), &args.place.store);
-    let _telemetry = telemetry::init(&telemetry, "hansard-worker", &worker)?;
+pub async fn run(record: &Record, schedule: Schedule<'_>) -> Result<Exit> {
     let register = async || {
-        let result = cursors::register(&record, &worker).await;
+        let result = cursors::register(record, schedule.worker).await;
         result
             .inspect_err(|error| tracing::warn!(%error, "cannot register the backup schedule with the cluster yet"))
             .is_ok()
     };
     let mut is_registered = register().await;
-    let repository = args.place.open().await?;
+    let repository = schedule.target.open().await?;
     let job = BackupJob {
-        record: &record,
+        record,
         repository: &repository,
-        attachments: AttachmentCopier::open(&args.files, &repository.store, Extent::Limited)?,
-        pace: args.pace,
-        every: args.every,
-        full_every: args.full_every,
-        worker: Some(&worker),
+        attachments: AttachmentCopier::open(&schedule.files, &repository.store, Extent::Limited)?,
+        pace: schedule.pace,
+        every: schedule.every,
+        full_every: schedule.full_every,
+        worker: Some(schedule.worker),
     };
-    let mut ticks = tokio::time::interval(args.every);
+    let mut ticks = tokio::time::interval(schedule.every);
     ticks.set_missed_tick_behavior(tokio::time::MissedTickBehavior::Delay);
-    let check_interval = args.every.saturating_mul(MAX_UNCHECKED_BACKUPS).min(MAX_CHECK_INTERVAL);
+    let check_interval = schedule.every.saturating_mul(MAX_UNCHECKED_BACKUPS).min(MAX_CHECK_INTERVAL);
     let work = async {
         let (mut last, mut checked) = (None, Instant::now());
         loop {
@@ -103,7 +84,7 @@ pub(crate) async fn run(args: ScheduleArgs) -> Result<Exit> {
             if last.as_ref().is_none_or(|last: &Manifest| last.unreachable().is_empty()) {
                 is_registered = is_registered || register().await;
             }
-            last = match take_and_prune(&job, args.keep, last).await {
+            last = match take_and_prune(&job, schedule.keep, last).await {
                 Ok(taken) => Some(taken),
                 // Retrying would give the same error.
                 Err(error) if error.is::<Failure>() || is_restored(&error) => return Err(error),

@@ -1,0 +1,49 @@
+//! `hansard worker backup`: takes backups at an interval.
+
+use std::time::Duration;
+
+use anyhow::Result;
+use clap::Args;
+use hansard_backup::schedule::{self, Schedule, schedule_name, worker_name};
+use hansard_runtime::telemetry;
+
+use super::args::{FileStoreArgs, StoreArgs};
+use crate::exit::Exit;
+use crate::parse::duration;
+use crate::settings::worker::WorkerArgs;
+
+/// The arguments of `hansard worker backup`.
+#[derive(Debug, Args)]
+pub(crate) struct ScheduleArgs {
+    #[command(flatten)]
+    place: StoreArgs,
+    #[command(flatten)]
+    files: FileStoreArgs,
+    /// A name that distinguishes this schedule from others on the same cluster. Its parts share the name. Metrics and
+    /// alerts show it as `backup-NAME` [default: the bucket name, or none for a directory].
+    #[arg(long, value_name = "NAME", value_parser = schedule_name)]
+    name: Option<String>,
+    /// The interval between backups. A disaster can lose all changes since the last backup.
+    #[arg(long, value_name = "DURATION", default_value = "1m", value_parser = duration::parse)]
+    every: Duration,
+    /// The interval between full backups.
+    #[arg(long, value_name = "DURATION", default_value = "1d", value_parser = duration::parse)]
+    full_every: Duration,
+    /// Permanently delete backups older than this. The latest full backup is always kept.
+    #[arg(long, value_name = "DURATION", default_value = "30d", value_parser = duration::parse)]
+    keep: Duration,
+    /// Limit the read rate, in MiB per second [default: unlimited].
+    #[arg(long, value_name = "MIB")]
+    pace: Option<u64>,
+    #[command(flatten)]
+    common: WorkerArgs,
+}
+
+pub(crate) async fn run(args: ScheduleArgs) -> Result<Exit> {
+    let (record, telemetry) = args.common.connect()?;
+    let (target, files) = (args.place.target(), args.files.stores());
+    let worker = &worker_name(args.name.as_deref(), target.store);
+    let _telemetry = telemetry::init(&telemetry, "hansard-worker", worker)?;
+    let ScheduleArgs { every, full_every, keep, pace, .. } = args;
+    schedule::run(&record.for_any_kind(), Schedule { target, files, worker, every, full_every, keep, pace }).await
+}
