@@ -1,4 +1,4 @@
-//! The `hansard` binary: the servers, the development cluster, and the commands for users and operators.
+//! The `hansard` binary: parses arguments, calls the other crates, and prints their results.
 
 mod args;
 mod audit;
@@ -15,7 +15,6 @@ mod pages;
 mod parse;
 mod serve;
 mod settings;
-mod signing;
 mod token;
 mod tools;
 mod worker;

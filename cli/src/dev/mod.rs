@@ -1,29 +1,17 @@
 //! `hansard dev`: a cluster of processes on this machine.
 
-mod ca;
-mod control;
-mod demo;
-mod forward;
-mod layout;
-mod offices;
-mod people;
-mod plan;
-mod ports;
-mod process;
-mod ready;
-mod run;
-mod screen;
-mod supervisor;
-mod wait;
+mod start;
 
 use std::time::Duration;
 
 use anyhow::Result;
 use clap::{Args, Subcommand};
-pub(crate) use layout::Layout;
+use comfy_table::Table;
+use comfy_table::presets::NOTHING;
+use hansard_dev::control::{self, OfficeCommand};
+use hansard_dev::{ChildStatus, Layout, environment, until_applied};
 
-use self::control::OfficeCommand;
-use self::run::{DataDirArgs, RunArgs};
+use self::start::{DataDirArgs, RunArgs};
 use crate::exit::Exit;
 use crate::output::{Output, print};
 
@@ -122,7 +110,7 @@ enum DevCommand {
 /// Runs the cluster, or sends a subcommand to the running cluster.
 pub(crate) async fn run(args: DevArgs) -> Result<Exit> {
     match args.command {
-        None => run::run(args.run).await?,
+        None => start::run(args.run).await?,
         Some(DevCommand::Restart { name, rejoin, place }) => {
             print::line(&control::restart(&Layout::new(&place.data), &name, rejoin).await?)?;
         }
@@ -143,14 +131,38 @@ pub(crate) async fn run(args: DevArgs) -> Result<Exit> {
             print::line(&control::office(&Layout::new(&place.data), office, OfficeCommand::Burn).await?)?;
         }
         Some(DevCommand::Status { place, output }) => {
-            screen::status(&control::status(&Layout::new(&place.data)).await?, output)?;
+            print_status(&control::status(&Layout::new(&place.data)).await?, output)?;
         }
         Some(DevCommand::Wait { timeout, place }) => {
-            wait::until_applied(&control::status(&Layout::new(&place.data)).await?, timeout).await?;
+            until_applied(&control::status(&Layout::new(&place.data)).await?, timeout).await?;
         }
         Some(DevCommand::Env { person, office, place }) => {
-            print::line(&people::environment(&place.data, &person, office.as_deref()).await?)?;
+            print::line(&environment(&place.data, &person, office.as_deref()).await?)?;
         }
     }
     Ok(Exit::Ok)
+}
+
+fn print_status(children: &[ChildStatus], output: Output) -> Result<()> {
+    // A closed standard output is not an error here.
+    let print_line = |text: &str| drop(print::line(text));
+    match output {
+        Output::Json => children.iter().try_for_each(|child| {
+            print_line(&serde_json::to_string(child)?);
+            Ok(())
+        }),
+        Output::Table => {
+            let mut table = Table::new();
+            let line = children.iter().any(|child| child.line.is_some()).then_some("LINE");
+            table.load_style(NOTHING).set_header(["NAME", "SITE", "PID", "ADDRESS", "STATE"].into_iter().chain(line));
+            for child in children {
+                let pid = if child.pid == 0 { "-".to_owned() } else { child.pid.to_string() };
+                table.add_row(
+                    [&child.name, &child.site, &pid, &child.address, &child.state].into_iter().chain(&child.line),
+                );
+            }
+            print_line(&table.to_string());
+            Ok(())
+        }
+    }
 }

@@ -8,16 +8,16 @@ use anyhow::Result;
 use clap::{Args, Subcommand, ValueEnum};
 use hansard_client::ClientError;
 use hansard_client::v1::{RevokedToken, revoke_token_request::Target};
+use hansard_dev::Layout;
+use hansard_dev::signing::{AUDIENCE, DEV_ISSUER, Grant, SigningKey, check_subject, issue, now_s};
 use hansard_proto::convert::timestamp;
 
 use crate::connect::{ConnectArgs, RetryArgs};
-use crate::dev::Layout;
 use crate::exit::{Exit, Failure};
 use crate::lookup::offices::warn_about_unreached_offices;
 use crate::lookup::people::{new_person_id, person_id_to_restrict};
 use crate::output::{Output, print};
 use crate::parse::duration;
-use crate::signing::{AUDIENCE, DEV_ISSUER, Grant, SigningKey, check_subject, issue, now_s};
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum TokenCommand {

@@ -13,6 +13,7 @@ use data_encoding::HEXLOWER;
 use hansard_command::files;
 use hansard_runtime::text;
 use hansard_storage::{ClusterKey, KEY_BYTES, KeyFile, KeySource, Keyring, keys_needed};
+use rcgen::{KeyPair, PKCS_ECDSA_P256_SHA256};
 
 use crate::exit::{Exit, Failure};
 use crate::output::print;
@@ -80,7 +81,7 @@ pub(crate) struct CopyArgs {
 pub(crate) fn run(command: KeyCommand) -> Result<Exit> {
     match command {
         KeyCommand::Make(FileArgs { file }) => {
-            make(&file)?;
+            files::write_new(&file, &Keyring::new(ClusterKey::generate()?).text())?;
             print::line(&format!(
                 "created {}; keep a copy with `hansard key escrow`: data and backups cannot be read without it",
                 file.display()
@@ -88,12 +89,12 @@ pub(crate) fn run(command: KeyCommand) -> Result<Exit> {
             print_encryption_key(&file)?;
         }
         KeyCommand::Rotate(FileArgs { file }) => {
-            let ring = KeyFile(file.clone()).keyring()?.with(random_key()?)?;
+            let ring = KeyFile(file.clone()).keyring()?.with(ClusterKey::generate()?)?;
             files::write_private(&file, ring.text().as_bytes())?;
             print_encryption_key(&file)?;
         }
         KeyCommand::Vapid(FileArgs { file }) => {
-            make_vapid(&file)?;
+            files::write_new(&file, &KeyPair::generate_for(&PKCS_ECDSA_P256_SHA256)?.serialize_pem())?;
             print::line(&format!(
                 "keep a copy of {}: changing the key invalidates all push subscriptions",
                 file.display()
@@ -121,15 +122,6 @@ pub(crate) fn run(command: KeyCommand) -> Result<Exit> {
         }
     }
     Ok(Exit::Ok)
-}
-
-/// Creates a key file with a new cluster key.
-pub(crate) fn make(file: &Path) -> Result<()> {
-    files::write_new(file, &Keyring::new(random_key()?).text())
-}
-
-pub(crate) fn make_vapid(file: &Path) -> Result<()> {
-    files::write_new(file, &rcgen::KeyPair::generate_for(&rcgen::PKCS_ECDSA_P256_SHA256)?.serialize_pem())
 }
 
 fn print_encryption_key(file: &Path) -> Result<()> {
@@ -168,10 +160,6 @@ fn check(args: &CheckArgs) -> Result<Exit> {
         first.get_or_insert(ring);
     }
     Ok(Exit::Ok)
-}
-
-fn random_key() -> Result<ClusterKey> {
-    Ok(ClusterKey::new(random::<KEY_BYTES>()?))
 }
 
 fn random<const N: usize>() -> Result<[u8; N]> {

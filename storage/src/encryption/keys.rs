@@ -67,6 +67,14 @@ impl ClusterKey {
         Self { id: KeyId(id), secret }
     }
 
+    /// Creates a key with the system's random number generator.
+    pub fn generate() -> std::io::Result<Self> {
+        let mut secret = [0; KEY_BYTES];
+        aws_lc_rs::rand::fill(&mut secret)
+            .map_err(|_| std::io::Error::other("the system random number generator failed"))?;
+        Ok(Self::new(secret))
+    }
+
     pub fn id(&self) -> KeyId {
         self.id
     }

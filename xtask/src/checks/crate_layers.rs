@@ -7,7 +7,7 @@ use crate::{finding::Finding, tree::Tree};
 
 /// Each crate, by the last component of its folder, with the workspace crates that it may depend on. Crates under
 /// `tests/` use [`TESTS`] instead.
-const LAYERS: [(&str, &[&str]); 40] = [
+const LAYERS: [(&str, &[&str]); 41] = [
     ("allocator", &[]),
     ("domain", &[]),
     ("failpoint", &[]),
@@ -61,6 +61,7 @@ const LAYERS: [(&str, &[&str]); 40] = [
     ("exporter", &["command", "domain", "evidence", "export", "files", "record"]),
     ("verify", &["client", "command", "domain", "evidence", "export", "exporter", "record", "runtime"]),
     ("backup", &["command", "domain", "files", "node", "objects", "record", "runtime", "storage"]),
+    ("dev", &["client", "command", "loadtest", "node", "os", "proto", "runtime", "storage"]),
     (
         "cli",
         &[
@@ -69,6 +70,7 @@ const LAYERS: [(&str, &[&str]); 40] = [
             "backup",
             "client",
             "command",
+            "dev",
             "digest",
             "domain",
             "egress",
@@ -130,7 +132,7 @@ const RESERVED: [(&str, &[&str], &str); 3] = [
     ("openraft", &["node"], "node is the sole user of openraft, whose API changes often"),
     (
         "anyhow",
-        &["backup", "cli", "command", "exporter", "loadtest", "verify", "xtask"],
+        &["backup", "cli", "command", "dev", "exporter", "loadtest", "verify", "xtask"],
         "libraries have typed errors (thiserror), unless they implement commands",
     ),
 ];

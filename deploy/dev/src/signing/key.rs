@@ -10,12 +10,12 @@ use hansard_runtime::text;
 use rcgen::{KeyPair, PKCS_ED25519, PublicKeyData};
 use serde_json::{Value, json};
 
-pub(crate) struct SigningKey {
+pub struct SigningKey {
     pair: KeyPair,
 }
 
 impl SigningKey {
-    pub(crate) fn load(path: &Path) -> Result<Self> {
+    pub fn load(path: &Path) -> Result<Self> {
         let pem = text::read(path).with_context(|| {
             let path = path.display();
             format!(
@@ -29,7 +29,7 @@ impl SigningKey {
     }
 
     /// Reads the key at `path`. If the file is missing, first creates a key that only its owner can read.
-    pub(crate) fn load_or_create(path: &Path) -> Result<Self> {
+    pub fn load_or_create(path: &Path) -> Result<Self> {
         if !path.exists() {
             let pair = KeyPair::generate_for(&PKCS_ED25519)?;
             files::write_private(path, pair.serialize_pem().as_bytes())?;
@@ -50,7 +50,7 @@ impl SigningKey {
     }
 
     /// Returns the public key as a JWKS, with which routers verify tokens.
-    pub(crate) fn jwks(&self) -> Value {
+    pub fn jwks(&self) -> Value {
         json!({ "keys": [{
             "kty": "OKP", "crv": "Ed25519", "alg": "EdDSA", "use": "sig", "kid": self.id(), "x": self.public(),
         }] })

@@ -4,9 +4,9 @@ use std::io::{IsTerminal, Write};
 use std::path::Path;
 use std::time::Duration;
 
-use anyhow::Result;
 use comfy_table::Table;
 use comfy_table::presets::NOTHING;
+use hansard_command::print::shell_word;
 
 use super::demo::{OPERATORS, ROUND_TRIPS_MS, people_of};
 use super::forward::{self, Forwarded};
@@ -14,9 +14,6 @@ use super::layout::Layout;
 use super::people;
 use super::plan::Plan;
 use super::ready::ROOM;
-use super::supervisor::ChildStatus;
-use crate::output::Output;
-use crate::output::print::shell_word;
 
 /// Applies ANSI styles if stdout is a terminal and `NO_COLOR` is not set.
 struct Styler {
@@ -207,28 +204,6 @@ fn display_path(path: &Path) -> String {
     match path.strip_prefix(&here) {
         Ok(rest) => format!("./{}", rest.display()),
         Err(_) => path.display().to_string(),
-    }
-}
-
-pub(super) fn status(children: &[ChildStatus], output: Output) -> Result<()> {
-    match output {
-        Output::Json => children.iter().try_for_each(|child| {
-            print_line(&serde_json::to_string(child)?);
-            Ok(())
-        }),
-        Output::Table => {
-            let mut table = Table::new();
-            let line = children.iter().any(|child| child.line.is_some()).then_some("LINE");
-            table.load_style(NOTHING).set_header(["NAME", "SITE", "PID", "ADDRESS", "STATE"].into_iter().chain(line));
-            for child in children {
-                let pid = if child.pid == 0 { "-".to_owned() } else { child.pid.to_string() };
-                table.add_row(
-                    [&child.name, &child.site, &pid, &child.address, &child.state].into_iter().chain(&child.line),
-                );
-            }
-            print_line(&table.to_string());
-            Ok(())
-        }
     }
 }
 

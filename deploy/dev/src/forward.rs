@@ -1,42 +1,26 @@
 //! `--listen` and `--grpc-listen`: fixed addresses whose connections are forwarded to a router. The routers themselves
 //! stay on loopback, which is the only place where they accept demo users.
 
-use std::net::{IpAddr, Ipv4Addr, SocketAddr};
+use std::net::{Ipv4Addr, SocketAddr};
 use std::sync::Arc;
 use std::time::Duration;
 
 use anyhow::{Context, Result};
-use clap::Args;
 use hansard_command::descriptors;
 use tokio::net::{TcpListener, TcpStream};
 use tokio::sync::Semaphore;
 
 use super::plan::Plan;
 
-/// The default ports of a router.
-const GRPC_PORT: u16 = 7500;
-const WEB_PORT: u16 = 7501;
 /// The number of connections per address. Further clients wait until a connection closes.
 const MAX_CONNECTIONS: u64 = 1_000;
 /// The pause after a failed accept, for example when the system has no free descriptors.
 const ACCEPT_PAUSE: Duration = Duration::from_millis(100);
 
-#[derive(Debug, Args)]
-pub(super) struct ListenArgs {
-    /// Also serve the web client and the HTTP API on this address, such as 0.0.0.0 in a container. The default port is
-    /// 7501. WARNING: anyone who can reach it can sign in as a demo user or operator without a password.
-    #[arg(long, value_name = "IP[:PORT]", value_parser = |text: &str| parse(text, WEB_PORT))]
-    listen: Option<SocketAddr>,
-    /// Also serve gRPC, which the CLI uses, on this address and without TLS. The default port is 7500.
-    #[arg(long, value_name = "IP[:PORT]", value_parser = |text: &str| parse(text, GRPC_PORT))]
-    grpc_listen: Option<SocketAddr>,
-}
-
-fn parse(text: &str, default_port: u16) -> Result<SocketAddr, String> {
-    let text = text.replace("localhost", "127.0.0.1");
-    let without_port = |_| text.trim_matches(['[', ']']).parse::<IpAddr>().map(|ip| SocketAddr::new(ip, default_port));
-    let address = text.parse().or_else(without_port);
-    address.map_err(|_| format!("specify an IP address and optionally a port, such as 0.0.0.0:{default_port}"))
+/// The addresses to forward to the routers' web and gRPC ports.
+pub struct Listen {
+    pub web: Option<SocketAddr>,
+    pub grpc: Option<SocketAddr>,
 }
 
 /// The addresses that are being forwarded.
@@ -46,12 +30,12 @@ pub(super) struct Forwarded {
     pub(super) grpc: Option<SocketAddr>,
 }
 
-impl ListenArgs {
+impl Listen {
     /// Starts to forward the requested addresses, and warns if other machines can reach them.
     pub(super) async fn start(&self, plan: &Plan) -> Result<Forwarded> {
         let routers = |purpose| plan.routers.iter().map(|router| router.address(purpose)).collect();
-        let web = listen(self.listen, routers("ws"), "--listen").await?;
-        let grpc = listen(self.grpc_listen, routers("grpc"), "--grpc-listen").await?;
+        let web = listen(self.web, routers("ws"), "--listen").await?;
+        let grpc = listen(self.grpc, routers("grpc"), "--grpc-listen").await?;
         let forwarded = Forwarded { web, grpc };
         forwarded.warnings().for_each(|warning| eprintln!("warning: {warning}"));
         Ok(forwarded)
@@ -129,22 +113,12 @@ mod tests {
     use super::*;
 
     #[test]
-    fn port_is_optional() {
-        let cases = [
-            ("0.0.0.0", "0.0.0.0:7501"),
-            ("localhost:80", "127.0.0.1:80"),
-            ("::", "[::]:7501"),
-            ("[::1]", "[::1]:7501"),
-        ];
-        for (text, expected) in cases {
-            assert_eq!(parse(text, WEB_PORT).unwrap().to_string(), expected);
-        }
-        assert!(parse("8080", WEB_PORT).unwrap_err().contains("such as 0.0.0.0:7501"));
-    }
-
-    #[test]
     fn only_addresses_outside_loopback_cause_a_warning() {
-        let warnings = |text| Forwarded { web: parse(text, WEB_PORT).ok(), grpc: None }.warnings().collect::<String>();
+        let warnings = |ip: &str| {
+            Forwarded { web: Some(SocketAddr::new(ip.parse().unwrap(), 7501)), grpc: None }
+                .warnings()
+                .collect::<String>()
+        };
         assert!(warnings("0.0.0.0").contains("need no password"));
         assert_eq!(warnings("127.0.0.1"), "");
     }

@@ -11,7 +11,7 @@ use super::ready::POLL_INTERVAL;
 use super::supervisor::ChildStatus;
 
 /// Waits until every running process has caught up. Fails after `limit`, naming the process that is behind.
-pub(super) async fn until_applied(children: &[ChildStatus], limit: Duration) -> Result<()> {
+pub async fn until_applied(children: &[ChildStatus], limit: Duration) -> Result<()> {
     let deadline = Instant::now() + limit;
     let running: Vec<&ChildStatus> = children.iter().filter(|child| child.pid != 0).collect();
     let mut pages = Vec::new();

@@ -7,15 +7,15 @@ use std::time::Duration;
 
 use anyhow::Result;
 use hansard_client::{Client, Config};
+use hansard_command::exit::Failure;
 use hansard_command::files;
+use hansard_command::print::shell_word;
 use hansard_command::text::normalized;
 use hansard_runtime::text;
 
 use super::demo::{self, OFFICES, OPERATORS};
 use super::layout::Layout;
 use super::ports::Ports;
-use crate::exit::Failure;
-use crate::output::print::shell_word;
 use crate::signing::{AUDIENCE, DEV_ISSUER, Grant, SigningKey, check_subject, issue, now_s};
 
 /// The users who get a token at every start, and whether each is an operator.
@@ -63,7 +63,7 @@ fn names() -> impl Iterator<Item = &'static str> {
 /// token if the user has none.
 ///
 /// Each user gets all routers, with a different one first. A user in an office gets only that office's router.
-pub(super) async fn environment(data: &Path, person: &str, office: Option<&str>) -> Result<String> {
+pub async fn environment(data: &Path, person: &str, office: Option<&str>) -> Result<String> {
     let layout = Layout::new(data);
     let ports = std::fs::read(layout.ports()).map_err(|_| {
         let place = layout.data().display();

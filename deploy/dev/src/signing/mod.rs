@@ -4,20 +4,20 @@ mod issue;
 mod key;
 
 use anyhow::Result;
-use hansard_router::is_visible;
+use hansard_command::exit::Failure;
+use hansard_proto::visible::is_visible;
 
-pub(crate) use self::issue::{Grant, issue, now_s};
-pub(crate) use self::key::SigningKey;
-use crate::exit::Failure;
+pub use self::issue::{Grant, Issued, issue, now_s};
+pub use self::key::SigningKey;
 
 /// The issuer of a development cluster's tokens.
-pub(crate) const DEV_ISSUER: &str = "https://dev.hansard.internal";
+pub const DEV_ISSUER: &str = "https://dev.hansard.internal";
 
 /// The default audience of tokens.
-pub(crate) const AUDIENCE: &str = "hansard";
+pub const AUDIENCE: &str = "hansard";
 
 /// Rejects a subject with invisible characters, which could look like another subject or like an empty one.
-pub(crate) fn check_subject(subject: &str) -> Result<()> {
+pub fn check_subject(subject: &str) -> Result<()> {
     if is_visible(subject) {
         return Ok(());
     }

@@ -8,13 +8,13 @@ use std::sync::Arc;
 use anyhow::Result;
 use hansard_command::files;
 use hansard_runtime::net::Role;
+use rcgen::{KeyPair, PKCS_ECDSA_P256_SHA256};
 
 use super::ca::Ca;
 use super::demo::{OFFICES, PEOPLE};
 use super::layout::Layout;
 use super::{people, ports};
 use crate::signing::{AUDIENCE, DEV_ISSUER};
-use crate::tools::key;
 
 /// The sites to which routers are assigned in turn without `--offices`. Nodes always use all three sites.
 const ROUTER_SITES: [&str; 2] = ["boston", "denver"];
@@ -35,19 +35,19 @@ const LOAD_TEST_LIMIT: usize = 2_000_000;
 pub(super) type OfficeReach = BTreeMap<&'static str, Vec<String>>;
 
 /// The settings that depend on the flags of `hansard dev`.
-pub(crate) struct Options {
-    pub(crate) shards: usize,
-    pub(crate) router_settings: Vec<String>,
-    pub(crate) node_settings: Vec<String>,
-    pub(crate) for_load_tests: bool,
+pub struct Options {
+    pub shards: usize,
+    pub router_settings: Vec<String>,
+    pub node_settings: Vec<String>,
+    pub for_load_tests: bool,
     /// Whether the first node hosts a search index.
-    pub(crate) search: bool,
+    pub search: bool,
     /// The virus scanner, as a value of the `scan` setting. `None` disables file attachments.
-    pub(crate) scan: Option<String>,
+    pub scan: Option<String>,
     /// Extra settings for the push worker, which the first node hosts. `None` disables the worker.
-    pub(crate) push: Option<String>,
+    pub push: Option<String>,
     /// Extra settings for the webhook worker. `None` disables the worker.
-    pub(crate) webhooks: Option<String>,
+    pub webhooks: Option<String>,
 }
 
 /// A node or router process to run.
@@ -226,7 +226,7 @@ const PUSH: &str = "push";
 
 fn write_push_settings(layout: &Layout, extra: &str) -> Result<()> {
     if !layout.key(PUSH).exists() {
-        key::make_vapid(&layout.key(PUSH))?;
+        files::write_new(&layout.key(PUSH), &KeyPair::generate_for(&PKCS_ECDSA_P256_SHA256)?.serialize_pem())?;
     }
     let mut text = "# Written by `hansard dev` at every start.\n".to_owned();
     put(&mut text, "vapid_key", &path(&layout.key(PUSH)));

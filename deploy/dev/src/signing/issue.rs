@@ -12,22 +12,22 @@ use super::SigningKey;
 
 /// The claims of a token to issue.
 #[derive(Debug)]
-pub(crate) struct Grant<'a> {
-    pub(crate) issuer: &'a str,
-    pub(crate) audience: &'a str,
-    pub(crate) subject: &'a str,
-    pub(crate) operator: bool,
+pub struct Grant<'a> {
+    pub issuer: &'a str,
+    pub audience: &'a str,
+    pub subject: &'a str,
+    pub operator: bool,
     /// Whether the token may open trunks. This only has an effect for an operator.
-    pub(crate) trunk: bool,
-    pub(crate) ttl: Duration,
+    pub trunk: bool,
+    pub ttl: Duration,
 }
 
-pub(crate) struct Issued {
-    pub(crate) text: String,
+pub struct Issued {
+    pub text: String,
     /// The token's `jti` claim.
-    pub(crate) id: String,
+    pub id: String,
     /// The expiry time, in seconds since the Unix epoch.
-    pub(crate) expires_s: u64,
+    pub expires_s: u64,
 }
 
 #[derive(Serialize)]
@@ -44,11 +44,11 @@ struct Claims<'a> {
     scope: Option<&'a str>,
 }
 
-pub(crate) fn now_s() -> u64 {
+pub fn now_s() -> u64 {
     u64::try_from(SystemClock.now_us() / 1_000_000).unwrap_or(0)
 }
 
-pub(crate) fn issue(key: &SigningKey, grant: &Grant<'_>, now_s: u64) -> Result<Issued> {
+pub fn issue(key: &SigningKey, grant: &Grant<'_>, now_s: u64) -> Result<Issued> {
     let id = HEXLOWER.encode(&OsEntropy.id());
     let expires_s = now_s.saturating_add(grant.ttl.as_secs());
     let roles: &[&str] = if grant.operator { &["operator"] } else { &[] };

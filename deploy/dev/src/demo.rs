@@ -1,8 +1,7 @@
 //! The offices and users of the demo company.
 
 use anyhow::Result;
-
-use crate::exit::Failure;
+use hansard_command::exit::Failure;
 
 pub(super) const OFFICES: [&str; 3] = ["boston", "denver", "bangalore"];
 pub(super) const ROUND_TRIPS_MS: [(&str, &str, u64); 3] =

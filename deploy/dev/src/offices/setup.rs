@@ -12,10 +12,10 @@ use hansard_proto::v1::{CreateRoomRequest, CreateRoomResponse};
 use tokio::net::TcpStream;
 use tokio::time::{sleep, timeout};
 
-use crate::dev::demo::{OFFICES, OPERATORS, PEOPLE, other_than, people_of};
-use crate::dev::plan::Plan;
-use crate::dev::ready::{self, ClusterInfo, POLL_INTERVAL};
-use crate::dev::screen;
+use crate::demo::{OFFICES, OPERATORS, PEOPLE, other_than, people_of};
+use crate::plan::Plan;
+use crate::ready::{self, ClusterInfo, POLL_INTERVAL};
+use crate::screen;
 
 /// The company-wide room, whose replicas are spread over all offices.
 pub(super) const COMPANY_ROOM: &str = "general";
@@ -30,7 +30,7 @@ const LOSS_DETECTION_TIMEOUT: Duration = Duration::from_secs(30);
 /// The interval between polls of the cluster's status. Each poll queries all nodes.
 const STATUS_POLL_INTERVAL: Duration = Duration::from_millis(300);
 
-pub(in crate::dev) struct DemoSetup {
+pub(crate) struct DemoSetup {
     plan: Plan,
     tokens: BTreeMap<String, String>,
     rooms: OnceLock<BTreeMap<&'static str, String>>,
@@ -73,7 +73,7 @@ impl DemoSetup {
     ///
     /// If an office was destroyed, returns as soon as an operator can read the cluster's status, because a forced
     /// failover may still be needed.
-    pub(in crate::dev) async fn set_up(&self, destroyed: Option<&str>) -> Result<ClusterInfo> {
+    pub(crate) async fn set_up(&self, destroyed: Option<&str>) -> Result<ClusterInfo> {
         let routers: Vec<_> = self.plan.routers.iter().filter(|router| Some(router.site) != destroyed).collect();
         for router in &routers {
             while !ready::is_ready(&router.address("metrics")).await {
@@ -97,7 +97,7 @@ impl DemoSetup {
     }
 
     /// Waits until the cluster reports the office's nodes as unreachable. Until then, it refuses a forced failover.
-    pub(in crate::dev) async fn await_loss(&self, lost: &str) {
+    pub(crate) async fn await_loss(&self, lost: &str) {
         let waiting = async {
             let operator = self.connect(OPERATORS[0], other_than(lost)).await.ok()?;
             Some(

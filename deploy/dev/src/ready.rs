@@ -7,7 +7,7 @@ use std::time::Duration;
 use anyhow::{Context, Result};
 use hansard_client::v1::RoomFilter;
 use hansard_client::{Client, Config};
-use hansard_command::files;
+use hansard_command::{files, print};
 use serde::Serialize;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::TcpStream;
@@ -15,7 +15,6 @@ use tokio::net::TcpStream;
 use super::layout::Layout;
 use super::people;
 use super::plan::Plan;
-use crate::lookup::rooms::rooms;
 use crate::signing::{AUDIENCE, DEV_ISSUER};
 
 pub(super) const POLL_INTERVAL: Duration = Duration::from_millis(50);
@@ -34,6 +33,9 @@ async fn readyz(address: &str) -> std::io::Result<bool> {
     stream.read_exact(&mut status).await?;
     Ok(status.ends_with(b" 200"))
 }
+
+/// The largest page that a router returns.
+const ROOMS_PER_PAGE: i32 = 1_000;
 
 /// The room that the printed example commands use.
 pub(super) const ROOM: &str = "general";
@@ -74,6 +76,19 @@ pub(super) async fn wait_until_serving(plan: Plan, token: String) -> ClusterInfo
     last
 }
 
+async fn has_example_room(client: &Client) -> Result<bool> {
+    let mut token = String::new();
+    loop {
+        let page = client.list_rooms_as_of(RoomFilter::Joined, ROOMS_PER_PAGE, &token).await?;
+        print::note_incomplete(page.incomplete);
+        let is_found = page.rooms.iter().any(|room| room.name == ROOM);
+        token = page.next_page_token;
+        if is_found || token.is_empty() {
+            return Ok(is_found);
+        }
+    }
+}
+
 /// Signs in at one router, lists rooms, checks the cluster's status, and registers the demo users. Returns `None` if a
 /// node or a leader is still missing.
 async fn probe(url: &str, token: &str, nodes: usize) -> Result<Option<ClusterInfo>> {
@@ -81,7 +96,7 @@ async fn probe(url: &str, token: &str, nodes: usize) -> Result<Option<ClusterInf
     config.connect_deadline = PROBE_TIMEOUT;
     config.deadline = PROBE_TIMEOUT;
     let client = Client::connect(config).await?;
-    let has_room = rooms(&client, RoomFilter::Joined).await?.iter().any(|room| room.name == ROOM);
+    let has_room = has_example_room(&client).await?;
     let status = client.cluster_status().await?;
     let all_have_leader = !status.shards.is_empty() && status.shards.iter().all(|shard| shard.leader != 0);
     let ids: BTreeMap<String, u64> = status.nodes.into_iter().map(|node| (node.name, node.id)).collect();

@@ -2,18 +2,18 @@
 
 use std::path::{Path, PathBuf};
 
-use crate::output::print::shell_word;
+use hansard_command::print::shell_word;
 
 /// The data directory of a development cluster. `node1`, `node2` and so on hold the nodes' data, `logs` holds the
 /// processes' output, and `dev` holds everything else.
 #[derive(Debug, Clone)]
-pub(crate) struct Layout {
+pub struct Layout {
     data: PathBuf,
 }
 
 impl Layout {
     /// Creates the layout under `data`. The path is made absolute if the current directory is known.
-    pub(crate) fn new(data: &Path) -> Self {
+    pub fn new(data: &Path) -> Self {
         Self { data: std::path::absolute(data).unwrap_or_else(|_| data.to_owned()) }
     }
 
@@ -92,7 +92,7 @@ impl Layout {
         self.key("ca")
     }
 
-    pub(crate) fn signing_key(&self) -> PathBuf {
+    pub fn signing_key(&self) -> PathBuf {
         self.dev().join("signing.key")
     }
 

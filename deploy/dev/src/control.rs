@@ -33,7 +33,7 @@ enum Request {
 /// A fault to inject into an office, or its repair.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
-pub(super) enum OfficeCommand {
+pub enum OfficeCommand {
     Cut { quiet: bool },
     CutLink { from: String, one_way: bool, quiet: bool },
     Join,
@@ -114,7 +114,7 @@ async fn respond(request: Request, commands: &mpsc::Sender<ControlCommand>) -> O
 }
 
 /// Restarts a process of the cluster that runs in `layout`. Returns the text to print.
-pub(super) async fn restart(layout: &Layout, name: &str, rejoin: Option<u64>) -> Result<String> {
+pub async fn restart(layout: &Layout, name: &str, rejoin: Option<u64>) -> Result<String> {
     let name = name.to_owned();
     let request = match rejoin {
         Some(id) => Request::Rejoin(name, id),
@@ -124,12 +124,12 @@ pub(super) async fn restart(layout: &Layout, name: &str, rejoin: Option<u64>) ->
 }
 
 /// Kills a process of the cluster that runs in `layout`, to simulate a crash. Returns the text to print.
-pub(super) async fn kill(layout: &Layout, name: &str) -> Result<String> {
+pub async fn kill(layout: &Layout, name: &str) -> Result<String> {
     perform(layout, &Request::Kill(name.to_owned())).await
 }
 
 /// Partitions, reconnects or destroys an office of the cluster that runs in `layout`. Returns the text to print.
-pub(super) async fn office(layout: &Layout, name: String, command: OfficeCommand) -> Result<String> {
+pub async fn office(layout: &Layout, name: String, command: OfficeCommand) -> Result<String> {
     perform(layout, &Request::Office(name, command)).await
 }
 
@@ -141,7 +141,7 @@ async fn perform(layout: &Layout, request: &Request) -> Result<String> {
     }
 }
 
-pub(super) async fn status(layout: &Layout) -> Result<Vec<ChildStatus>> {
+pub async fn status(layout: &Layout) -> Result<Vec<ChildStatus>> {
     match send_request(layout, &Request::Status).await? {
         Response::Status(children) => Ok(children),
         Response::Failed(error) => bail!("{error}"),

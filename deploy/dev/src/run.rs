@@ -7,157 +7,79 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use anyhow::{Context, Result, bail};
-use clap::Args;
 use futures_util::FutureExt;
+use hansard_command::exit::Failure;
 use hansard_command::{files, parent};
 use hansard_runtime::stop_signal;
+use hansard_storage::{ClusterKey, Keyring};
 
 use super::ca::Ca;
 use super::control::{self, ControlCommand, OfficeCommand};
 use super::demo::OFFICES;
-use super::forward::{Forwarded, ListenArgs};
+use super::forward::{Forwarded, Listen};
 use super::layout::Layout;
 use super::offices::{self, Offices};
 use super::plan::{Options, Plan};
 use super::ready::{ClusterInfo, LoadTestEntry};
 use super::supervisor::{Event, ReplySender, Supervisor};
 use super::{people, process, ready, screen};
-use crate::exit::Failure;
-use crate::tools::key;
 
 /// How long the cluster may take to become ready, including the replay of a long log.
 const START_TIMEOUT: Duration = Duration::from_secs(300);
 /// How long to wait for the children of a killed `hansard dev` to exit.
 const LEFTOVER_TIMEOUT: Duration = Duration::from_secs(20);
 
-#[derive(Debug, Args)]
-pub(crate) struct RunArgs {
-    /// The number of nodes. They are assigned in turn to the sites boston, denver and bangalore.
-    #[arg(long, default_value_t = 3, value_parser = clap::value_parser!(u16).range(1..=64), value_name = "N")]
-    nodes: u16,
-    /// Prepare N more nodes, to try growing the cluster. Start one with `hansard dev restart NAME`, and give it its
-    /// share of the shards with `hansard cluster join`.
-    #[arg(long, default_value_t = 0, value_parser = clap::value_parser!(u16).range(0..=63), value_name = "N")]
-    spare_nodes: u16,
-    /// The number of routers. They are assigned in turn to the sites boston and denver.
-    #[arg(long, default_value_t = 2, value_parser = clap::value_parser!(u16).range(1..=64), value_name = "N")]
-    routers: u16,
-    /// Place the last N routers in the DMZ, where external users can also sign in.
-    #[arg(long, default_value_t = 0, value_name = "N")]
-    dmz_routers: u16,
-    /// Simulate three offices (boston, denver, bangalore) with round-trip times of 40, 220 and 240 ms. Each has two
-    /// nodes, a router and its own rooms. Test failures with `hansard dev partition`, `join` and `burn`.
-    #[arg(long, conflicts_with_all = ["nodes", "spare_nodes", "routers", "dmz_routers"])]
-    offices: bool,
-    /// The number of shards in a new cluster (4 by default with --offices). Ignored for an existing cluster.
-    #[arg(long, default_value_t = 12, default_value_if("offices", "true", "4"))]
-    #[arg(value_parser = clap::value_parser!(u16).range(1..=256), value_name = "N")]
-    shards: u16,
-    /// Permanently mark a new cluster as a load-test cluster, and raise the router limits for a million users. The
-    /// ready file then includes a token for trunks (multiplexed sessions). Fails on a cluster created without this
-    /// flag.
-    #[arg(long)]
-    for_load_tests: bool,
-    /// Encrypt the nodes' data and their backups. The key is `dev/cluster.key` in the data directory; pass it to
-    /// `backup verify` and `backup restore` with --cluster-key. Encryption stays on at later starts.
-    #[arg(long)]
-    sealed: bool,
-    /// Disable the search index, which uses some CPU for each message.
-    #[arg(long)]
-    no_search: bool,
-    /// Disable file attachments and their workers.
-    #[arg(long, conflicts_with = "scanner")]
-    no_files: bool,
-    /// Scan files for viruses before users can open them: a clamd socket such as /run/clamav/clamd.ctl,
-    /// clamd://HOST:3310, or icap://HOST:1344/SERVICE [default: no scanning].
-    #[arg(long, value_name = "SCANNER")]
-    scanner: Option<hansard_antivirus::Address>,
-    /// Add a line to the routers' settings, such as 'call_url = "https://meet.example.com/{meeting}"'; may be repeated.
-    #[arg(long, value_name = "TOML", value_parser = router_setting)]
-    router_setting: Vec<String>,
-    /// Add a line to the nodes' settings, such as 'block_cache_bytes = 8388608'; may be repeated.
-    #[arg(long, value_name = "TOML")]
-    node_setting: Vec<String>,
-    /// Disable the push worker, which contacts the push services of browsers that enable notifications.
-    #[arg(long, conflicts_with = "push_setting")]
-    no_push: bool,
-    /// Add a line to the push worker's settings, such as 'proxy = "http://proxy.example.com:3128"'; may be repeated.
-    #[arg(long, value_name = "TOML")]
-    push_setting: Vec<String>,
-    /// Disable the webhook worker, which delivers outgoing webhooks and slash commands, and fetches link previews.
-    #[arg(long, conflicts_with = "webhooks_setting")]
-    no_webhooks: bool,
-    /// Add a line to the webhook worker's settings, such as 'webhook_ca = "/etc/ssl/company.pem"'; may be repeated.
-    #[arg(long, value_name = "TOML")]
-    webhooks_setting: Vec<String>,
-    #[command(flatten)]
-    listen: ListenArgs,
-    #[command(flatten)]
-    place: DataDirArgs,
-    /// Write addresses, process ids and tokens to this JSON file when the cluster is ready.
-    #[arg(long, value_name = "FILE")]
-    ready_file: Option<PathBuf>,
-    /// Stop the cluster when standard input closes. Intended for programs that start it with a pipe.
-    #[arg(long)]
-    exit_with_parent: bool,
-}
-
-#[derive(Debug, Clone, Args)]
-pub(crate) struct DataDirArgs {
-    /// The data directory. Delete it to discard all data and start with an empty cluster.
-    #[arg(long, default_value = "./data", value_name = "DIR")]
-    pub(super) data: PathBuf,
-}
-
-/// Refuses client TLS, with which the cluster would never become ready. The routers validate all other settings.
-fn router_setting(text: &str) -> Result<String> {
-    if text.parse::<toml::Table>().is_ok_and(|settings| settings.contains_key("client_tls_cert")) {
-        bail!("`hansard dev` connects to its routers without TLS; to try client TLS, run `hansard router` separately");
-    }
-    Ok(text.to_owned())
+/// The shape and settings of a development cluster.
+pub struct Config {
+    pub data: PathBuf,
+    pub nodes: u16,
+    /// The number of further nodes that are prepared, but not started.
+    pub spare_nodes: u16,
+    pub routers: u16,
+    /// How many of the routers are in the DMZ.
+    pub dmz_routers: u16,
+    /// Whether to simulate three offices, which determine the numbers of nodes and routers.
+    pub offices: bool,
+    /// Whether to encrypt the nodes' data.
+    pub encrypted: bool,
+    pub listen: Listen,
+    /// The file to which addresses, process ids and tokens are written when the cluster is ready.
+    pub ready_file: Option<PathBuf>,
+    /// Whether the cluster stops when standard input closes.
+    pub exit_with_parent: bool,
+    pub options: Options,
 }
 
 /// Runs the cluster until a stop signal arrives, or until it fails to start.
-pub(super) async fn run(args: RunArgs) -> Result<()> {
-    if args.offices && usize::from(args.shards) <= OFFICES.len() {
+pub async fn run(config: Config) -> Result<()> {
+    if config.offices && config.options.shards <= OFFICES.len() {
         return Err(Failure::usage("--offices needs at least 4 shards: one per office and one company-wide").into());
     }
-    let layout = Layout::new(&args.place.data);
+    let layout = Layout::new(&config.data);
     files::private_directory(&layout.dev())?;
     files::private_directory(&layout.logs())?;
     let _lock = lock(&layout)?;
-    offices::check_or_record_mode(&layout, args.offices)?;
-    let destroyed = if args.offices { offices::destroyed_office(&layout)? } else { None };
+    offices::check_or_record_mode(&layout, config.offices)?;
+    let destroyed = if config.offices { offices::destroyed_office(&layout)? } else { None };
     wait_for_leftovers(&layout).await?;
-    if let Some(path) = &args.ready_file {
+    if let Some(path) = &config.ready_file {
         // The ready file of an earlier run is out of date.
         let _ = std::fs::remove_file(path);
     }
     let ca = Ca::load_or_create(&layout)?;
     let tokens = people::issue_tokens(&layout)?;
-    let mut plan = match args.offices {
+    let mut plan = match config.offices {
         true => Plan::with_offices(&layout)?,
-        false => Plan::make(&layout, (args.nodes + args.spare_nodes).into(), args.routers.into())?,
+        false => Plan::make(&layout, (config.nodes + config.spare_nodes).into(), config.routers.into())?,
     };
-    plan.spare_nodes = args.spare_nodes.into();
-    plan.routers.iter_mut().rev().take(args.dmz_routers.into()).for_each(|router| router.in_dmz = true);
-    let forwarded = args.listen.start(&plan).await?;
-    let offices = if args.offices { Some(Offices::start(&layout, &plan, &tokens).await?) } else { None };
-    if args.sealed && !layout.cluster_key().exists() {
-        key::make(&layout.cluster_key())?;
+    plan.spare_nodes = config.spare_nodes.into();
+    plan.routers.iter_mut().rev().take(config.dmz_routers.into()).for_each(|router| router.in_dmz = true);
+    let forwarded = config.listen.start(&plan).await?;
+    let offices = if config.offices { Some(Offices::start(&layout, &plan, &tokens).await?) } else { None };
+    if config.encrypted && !layout.cluster_key().exists() {
+        files::write_new(&layout.cluster_key(), &Keyring::new(ClusterKey::generate()?).text())?;
     }
-    let scan = args.scanner.as_ref().map_or_else(|| "none".to_owned(), ToString::to_string);
-    let options = Options {
-        shards: args.shards.into(),
-        router_settings: args.router_setting.clone(),
-        node_settings: args.node_setting.clone(),
-        for_load_tests: args.for_load_tests,
-        search: !args.no_search,
-        scan: (!args.no_files).then_some(scan),
-        push: (!args.no_push).then(|| args.push_setting.join("\n")),
-        webhooks: (!args.no_webhooks).then(|| args.webhooks_setting.join("\n")),
-    };
-    plan.write(&layout, &ca, &options, offices.as_ref().map(|offices| &offices.links.reach))?;
+    plan.write(&layout, &ca, &config.options, offices.as_ref().map(|offices| &offices.links.reach))?;
     let commands = control::listen(&layout)?;
 
     let mut cluster = Cluster {
@@ -166,14 +88,14 @@ pub(super) async fn run(args: RunArgs) -> Result<()> {
         plan,
         tokens,
         forwarded,
-        ready_file: args.ready_file,
+        ready_file: config.ready_file,
         offices,
         info: None,
         load_tests: None,
     };
     screen::starting(&cluster.plan, &cluster.layout);
     let served = match cluster.supervisor.start_all(destroyed) {
-        Ok(()) => cluster.serve(commands, args.exit_with_parent, args.for_load_tests, destroyed).await,
+        Ok(()) => cluster.serve(commands, config.exit_with_parent, config.options.for_load_tests, destroyed).await,
         Err(error) => Err(error),
     };
     screen::stopping();
@@ -386,13 +308,6 @@ fn is_ours(pid: u32, config: &Path) -> bool {
 #[cfg(test)]
 mod tests {
     use super::*;
-
-    #[test]
-    fn client_tls_is_refused_as_router_setting() {
-        let error = router_setting("client_tls_cert = 'router.pem'").unwrap_err().to_string();
-        assert!(error.contains("`hansard router`"), "{error}");
-        assert_eq!(router_setting("company = 'client_tls_cert'").unwrap(), "company = 'client_tls_cert'");
-    }
 
     #[test]
     fn second_lock_on_data_directory_is_refused() {

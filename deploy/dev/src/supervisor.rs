@@ -48,18 +48,18 @@ enum State {
 
 /// One row of `hansard dev status`.
 #[derive(Debug, Clone, serde::Serialize, serde::Deserialize)]
-pub(crate) struct ChildStatus {
-    pub(crate) name: String,
-    pub(crate) site: String,
+pub struct ChildStatus {
+    pub name: String,
+    pub site: String,
     /// `up`, or `down:` and the reason.
-    pub(crate) state: String,
+    pub state: String,
     /// The process id, or 0 if the process is down.
-    pub(crate) pid: u32,
-    pub(crate) address: String,
-    pub(crate) metrics: String,
+    pub pid: u32,
+    pub address: String,
+    pub metrics: String,
     /// In a cluster with offices, the state of the office's links: `up`, `cut`, or `down:` and the failed directions.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub(crate) line: Option<String>,
+    pub line: Option<String>,
 }
 
 pub(super) struct Supervisor {

@@ -14,9 +14,9 @@ use tokio::time::{Instant, sleep, timeout};
 
 use super::setup::{COMPANY_ROOM, DemoSetup};
 use super::tally::{AckedMessage, Tally};
-use crate::dev::demo::people_of;
-use crate::dev::ready::POLL_INTERVAL;
-use crate::dev::screen;
+use crate::demo::people_of;
+use crate::ready::POLL_INTERVAL;
+use crate::screen;
 
 /// The pause between an ack and the sender's next message.
 const PAUSE: Duration = Duration::from_secs(3);

@@ -15,8 +15,8 @@ use tokio::sync::{mpsc, watch};
 use tokio::time::{Instant, sleep, sleep_until};
 
 use super::outages::{Direction, Outages};
-use crate::dev::demo::{OFFICES, ROUND_TRIPS_MS};
-use crate::dev::plan::{OfficeReach, Plan};
+use crate::demo::{OFFICES, ROUND_TRIPS_MS};
+use crate::plan::{OfficeReach, Plan};
 
 const CHUNK_BYTES: usize = 16 << 10;
 /// The maximum number of chunks in flight in one direction of a connection. This is 32 MiB, more than any flow control
@@ -29,9 +29,9 @@ const ACCEPT_PAUSE: Duration = Duration::from_millis(50);
 type Chunk = (Instant, Bytes);
 
 /// The forwarders from each office to each node of the other offices.
-pub(in crate::dev) struct WanLinks {
+pub(crate) struct WanLinks {
     outages: watch::Sender<Outages>,
-    pub(in crate::dev) reach: OfficeReach,
+    pub(crate) reach: OfficeReach,
 }
 
 impl WanLinks {
@@ -86,7 +86,7 @@ impl WanLinks {
     }
 
     /// Describes the state of an office's links, for `hansard dev status`.
-    pub(in crate::dev) fn describe(&self, office: &str) -> String {
+    pub(crate) fn describe(&self, office: &str) -> String {
         self.outages.borrow().describe(office)
     }
 }
