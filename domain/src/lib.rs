@@ -31,6 +31,7 @@ pub use audit_log::{record, restored};
 pub use base::{bug, ids, kind, matching, part, refusal, stored_text};
 pub use crypto::{envelope, tree};
 pub use model::{content, entry, file, hook, import, link_preview, room};
+pub use proposal::action::checks;
 pub use proposal::{command, outcome};
 pub use read::office;
 pub use rules::authorize;

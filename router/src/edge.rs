@@ -12,7 +12,7 @@ use hansard_router_base::directory::{Directory, Target};
 use hansard_router_base::inbox::{CloseOrder, SoftEvent};
 use hansard_router_base::metrics::Metrics;
 use hansard_router_base::own_update::OwnUpdate;
-use hansard_router_base::pace::{self, Pace};
+use hansard_router_base::pace::Pace;
 use hansard_router_base::principal::Principal;
 use hansard_router_base::proxies::TrustedProxies;
 use hansard_router_base::reason;
@@ -81,7 +81,7 @@ impl Edge {
     /// Counts a sent or edited message against the user's rate limit. Returns the delay to apply if the user is over
     /// the limit.
     pub(crate) fn paced(&self, who: &Principal, pace: &Mutex<Pace>, action: &Action) -> Option<Duration> {
-        if !pace::is_message_write(action) {
+        if !action.checks().throttled {
             return None;
         }
         let paced = pace.lock().unwrap_or_else(PoisonError::into_inner).charge_message(who.program, Instant::now());

@@ -7,7 +7,6 @@
 use hansard_domain::level::FIRST;
 use hansard_domain::{Action, Content, Facts, PersonId, Refusal, RuleId, authorize};
 
-mod content;
 mod operate;
 pub mod rules;
 pub mod throttle;
@@ -80,59 +79,18 @@ pub fn decide_import(
     if action.level() > level {
         return Err(Refusal::LevelTooLow);
     }
-    content::check(level, action, content)?;
+    action.takes().check(content, level)?;
     Ok(Permit { actor, action: *action, level, policy_version, rule: RuleId::of_import(action) })
 }
 
 /// The part of [`decide`] that needs only the current feature level. An action that fails this check must never be
 /// proposed: either it is always invalid, or replicas of other releases could not read it.
 pub fn check(level: u64, actor: PersonId, action: &Action, content: &Content) -> Result<(), Refusal> {
-    // Only the cluster and its workers perform these actions. No user can request them.
-    let is_internal = matches!(
-        action,
-        Action::RaiseLevel { .. }
-            | Action::SetPolicy { .. }
-            | Action::Defer { .. }
-            | Action::PassOn { .. }
-            | Action::NoteRevokedPosted { .. }
-            | Action::MoveCursor { .. }
-            | Action::EndCursor { .. }
-            | Action::Restore {}
-            | Action::Resume { .. }
-            | Action::Erase { .. }
-            | Action::Expire { .. }
-            | Action::Restate { .. }
-            | Action::OpenProfile { .. }
-            | Action::LogProfile { .. }
-            | Action::FollowHolds { .. }
-            | Action::OfficeIsolated { .. }
-            | Action::OfficeBack { .. }
-            | Action::NoteLease { .. }
-            | Action::ForgetMarks {}
-            | Action::BuildEntryIndex {}
-            | Action::BuildTimeIndex {}
-            | Action::EraseUnposted { .. }
-            | Action::EraseEntry { .. }
-            | Action::JudgeFile { .. }
-            | Action::RecordPreviews { .. }
-            | Action::SendLinks { .. }
-            | Action::Review { .. }
-            | Action::ReleaseFile { .. }
-            | Action::CreateBranch { .. }
-            | Action::JoinBranch { .. }
-            | Action::LinkBranch { .. }
-            | Action::RejoinBranch { .. }
-            | Action::Remind { .. }
-            | Action::EndReminding { .. }
-            | Action::SettleScheduled { .. }
-            | Action::ClaimHook { .. }
-            | Action::SettleHook { .. }
-    );
-    if actor == PersonId::SYSTEM || is_internal || action.is_import() {
+    if actor == PersonId::SYSTEM || action.checks().internal {
         return Err(Refusal::NotAllowed);
     }
     if action.level() > level.max(FIRST) {
         return Err(Refusal::LevelTooLow);
     }
-    content::check(level, action, content)
+    action.takes().check(content, level)
 }

@@ -90,11 +90,6 @@ impl Selector {
     }
 }
 
-/// Whether entries of this kind are too common to be indexed by their kind.
-pub(crate) const fn is_frequent(kind: Kind) -> bool {
-    kind.is_message() || matches!(kind, Kind::Reaction | Kind::ReactionEnded | Kind::Draft)
-}
-
 pub(crate) fn key(prefix: &[u8], number: u64) -> Vec<u8> {
     [prefix, &number.to_be_bytes()].concat()
 }
@@ -108,7 +103,7 @@ pub(crate) fn spans(user: PersonId, room: Option<RoomId>) -> Vec<u8> {
 #[inline]
 pub(crate) fn rows_of(header: &Header, content: &[u8], mut add: impl FnMut(Selector, u64)) {
     let Header { kind, index, .. } = *header;
-    if !is_frequent(kind) {
+    if !kind.is_frequent() {
         add(Selector::Kind(kind), index);
     }
     let Some((room, seq)) = header.room.zip(header.seq) else {

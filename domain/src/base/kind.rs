@@ -351,6 +351,16 @@ impl Kind {
         matches!(self, Self::Scheduled | Self::ScheduleCancelled | Self::ScheduleFailed | Self::Draft)
     }
 
+    /// Whether the target of an entry of this kind is the thread that the entry belongs to.
+    pub const fn is_in_thread(self) -> bool {
+        matches!(self, Self::Reply | Self::Scheduled | Self::Draft)
+    }
+
+    /// Whether entries of this kind are too common to be indexed by their kind.
+    pub(crate) const fn is_frequent(self) -> bool {
+        self.is_message() || matches!(self, Self::Reaction | Self::ReactionEnded | Self::Draft)
+    }
+
     /// Whether the content of an entry of this kind is hidden, expires and is erased together with its target message.
     pub const fn is_part_of_target(self) -> bool {
         matches!(self, Self::Edit | Self::LinkPreview)

@@ -6,7 +6,7 @@ use super::record::{RecordEntry, load, locations, record, record_size};
 use super::{entry_index, events, leaf};
 use crate::audit_log::event::EventRow;
 use crate::audit_log::record_block::Recorded;
-use crate::audit_log::selector::{Selector, is_frequent};
+use crate::audit_log::selector::Selector;
 use crate::base::ids::{RoomId, ShardId};
 use crate::limits::MAX_PAGE;
 use crate::model::room::Visibility;
@@ -27,7 +27,7 @@ pub fn selected<R: Rows>(
     let mut page = Page { rows, from, end: record_size(rows)?, found: BTreeMap::new() };
     for selector in selectors {
         match *selector {
-            Selector::Kind(kind) if is_frequent(kind) => page.end = from,
+            Selector::Kind(kind) if kind.is_frequent() => page.end = from,
             Selector::Since(time_us) => {
                 let is_earlier =
                     |index| Ok(leaf::leaf(rows, shard, index)?.is_some_and(|leaf| leaf.header.time_us < time_us));

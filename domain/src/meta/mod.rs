@@ -26,6 +26,7 @@ mod testkit;
 mod tests;
 mod view;
 
+pub use command::approval::Approval;
 pub use command::shards::ShardAction;
 pub use command::{MetaAction, MetaBatch, MetaCommand};
 pub use identity::read::{PersonView, find_person, list_people, person};

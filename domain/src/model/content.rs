@@ -232,6 +232,11 @@ impl Takes {
         Self { needed, allowed: needed | bits(optional), checks_form: true }
     }
 
+    #[cfg(test)]
+    pub(crate) fn allows(self, value: Value) -> bool {
+        self.allowed & bit(value) != 0
+    }
+
     /// Checks that `content` has all required values, only allowed values, and none from a feature level above `level`.
     ///
     /// # Errors

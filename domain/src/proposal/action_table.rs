@@ -12,7 +12,7 @@ macro_rules! entry {
 
 /// Expands to an action's stable number.
 macro_rules! number {
-    (nothing $number:ident) => {
+    (nothing $number:tt) => {
         $number
     };
     ($kind:ident) => {
@@ -37,7 +37,7 @@ macro_rules! actions {
     ($(
         $(#[$doc:meta])*
         $name:ident $(($room:ident))? { $($(#[$field_doc:meta])* $field:ident: $type:ty,)* }
-            makes $kind:ident $(as $number:ident)?, takes $takes:expr, since $level:expr;
+            makes $kind:ident $(as $number:tt)?, takes $takes:expr, checks $checks:ident, since $level:expr;
     )*) => {
         /// The actions of a room shard.
         #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -77,8 +77,16 @@ macro_rules! actions {
 
             /// The content values that the action requires and allows.
             pub const fn takes(&self) -> Takes {
+                use self::takes::*;
                 match *self {
                     $(Self::$name { $($room,)? $($field,)* } => $takes,)*
+                }
+            }
+
+            /// The checks that apply before the action is proposed.
+            pub const fn checks(&self) -> &'static checks::Checks {
+                match self {
+                    $(Self::$name { .. } => &checks::$checks,)*
                 }
             }
 

@@ -7,7 +7,7 @@ use crate::crypto::envelope::{Envelope, Salt};
 use crate::limits::{MAX_BATCH_BYTES, MAX_MENTIONED};
 use crate::proposal::review::Review;
 
-pub use crate::proposal::action::{Action, FORGET_MARKS, MARK_READ, SET_NOTIFY};
+pub use crate::proposal::action::{Action, MARK_READ};
 
 /// A requested change, authorised by the policy and timestamped by the leader.
 #[derive(Clone, PartialEq, Eq, Debug)]

@@ -14,7 +14,7 @@ use hansard_domain::level::ACCOUNTS;
 use hansard_domain::meta::compliance::throttle::{self, ThrottleAction};
 use hansard_domain::meta::identity::Attribute;
 use hansard_domain::meta::{MetaAction, MetaOutcome, MetaView, NodeState, person};
-use hansard_domain::{Action, Outcome, PersonId, Refusal, RoomId, read};
+use hansard_domain::{Outcome, PersonId, Refusal, RoomId, read};
 use hansard_policy::throttle::{
     CountRequest, Counts, Fingerprint, IDLE_RESET_S, LimitReached, SenderTracker, ThrottleDecision, room_limit,
 };
@@ -86,10 +86,7 @@ pub(crate) fn check(
     now_s: u32,
     request: &ProposeRequest,
 ) -> Option<HeldMessage> {
-    let (Action::SendMessage { room } | Action::Reply { room, .. } | Action::EditMessage { room, .. }) = request.action
-    else {
-        return None;
-    };
+    let room = request.action.place().filter(|_| request.action.checks().throttled)?;
     if view.level() < ACCOUNTS {
         return None;
     }

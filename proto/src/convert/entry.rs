@@ -95,7 +95,7 @@ impl TryFrom<&wire::Entry> for Entry {
 
 /// Converts an entry into the event that a room's members see. Fails only if the content cannot be decoded.
 pub fn event(room: RoomId, entry: &Entry) -> Result<v1::Event, ConvertError> {
-    let in_thread = matches!(entry.kind, Kind::Reply | Kind::Scheduled | Kind::Draft);
+    let in_thread = entry.kind.is_in_thread();
     let shown = v1::Event {
         room: text(room),
         seq: entry.seq,
@@ -123,7 +123,7 @@ pub fn event_from_wire(room: RoomId, entry: &wire::Entry) -> Result<v1::Event, C
         false => text(id_of_bytes::<PersonId>("person", &entry.person)?),
     };
     let (target_seq, thread_seq) = match kind {
-        Some(Kind::Reply | Kind::Scheduled | Kind::Draft) => (0, entry.target_seq),
+        Some(kind) if kind.is_in_thread() => (0, entry.target_seq),
         _ => (entry.target_seq, 0),
     };
     let shown = v1::Event {

@@ -3,7 +3,6 @@
 
 use std::time::Duration;
 
-use hansard_domain::Action;
 use hansard_runtime::bucket::Bucket;
 use serde::{Deserialize, Serialize};
 use tokio::time::Instant;
@@ -81,10 +80,6 @@ impl Pace {
         let owed = limiter.bucket.take_on_credit(1, MAX_DELAY, now);
         Paced { is_flood: !owed.is_zero(), wait: if limiter.is_enforced { owed } else { Duration::ZERO } }
     }
-}
-
-pub fn is_message_write(action: &Action) -> bool {
-    matches!(action, Action::SendMessage { .. } | Action::Reply { .. } | Action::EditMessage { .. })
 }
 
 #[cfg(test)]

@@ -74,6 +74,19 @@ impl Serve for v1::RemoveLinkPreviewsRequest {
     }
 }
 
+impl Serve for v1::SaveDraftRequest {
+    async fn serve(self, cx: &Cx<'_>) -> Result<Self::Response, Fault> {
+        let (thread, replaces) = (self.thread_seq, self.replaces_seq);
+        let proposal = if self.text.is_empty() {
+            change(&self.request_id, &self.room, |room| Action::ClearDraft { room, thread, replaces }, Bytes::new())?
+        } else {
+            let content = Content::text(fields::text(&self.text)?).encode();
+            change(&self.request_id, &self.room, |room| Action::SaveDraft { room, target: thread, replaces }, content)?
+        };
+        Ok(v1::SaveDraftResponse { commit: cx.commit(proposal).await? })
+    }
+}
+
 impl Serve for v1::JoinRoomRequest {
     async fn serve(self, cx: &Cx<'_>) -> Result<Self::Response, Fault> {
         let proposal = change(&self.request_id, &self.room, |room| Action::Join { room }, Bytes::new())?;

@@ -12,7 +12,6 @@ mod checkpoints;
 mod cluster;
 mod collect;
 mod dispatch;
-mod drafts;
 mod dry_run;
 mod erasure;
 mod failover;

@@ -21,7 +21,7 @@ use std::task;
 
 use data_encoding::HEXLOWER;
 use hansard_domain::meta::identity::social::Picture;
-use hansard_domain::{Content, File as Attached, FileStates, ShardId};
+use hansard_domain::{Content, File as Attached, FileStates, Kind, ShardId};
 use serde::Deserialize;
 use tokio::task::yield_now;
 
@@ -110,7 +110,7 @@ impl Entry {
 
     /// Whether the entry concerns a scheduled message or a draft, and is therefore hidden from other members.
     fn is_concealed(&self) -> bool {
-        matches!(self.kind.as_str(), "scheduled" | "schedule_cancelled" | "schedule_failed" | "draft")
+        Kind::ALL.iter().any(|kind| kind.is_concealed() && kind.name() == self.kind)
     }
 
     /// Whether the entry has user-written text, or had some before it was erased.

@@ -2,10 +2,10 @@
 //! audit log. Replicas never run it, so that different library versions cannot make them diverge.
 
 use hansard_dlp::{Criteria, CriteriaError, Finder, Number};
+use hansard_domain::Content;
 use hansard_domain::limits::MAX_FOUND_RULES_BYTES;
 use hansard_domain::matching::forms;
 use hansard_domain::meta::compliance::policy::{ContentAction, ContentRule, Policy, ReviewShare, Segments};
-use hansard_domain::{Action, Content};
 
 /// A policy's content rules and review shares, compiled for matching.
 #[derive(Debug)]
@@ -62,57 +62,6 @@ impl Screen {
             (*share, format!("{} % of {}", share.percent, who.join(", ")))
         });
         Self { finder, shares: shares.collect(), rules: policy.spec().content.clone() }
-    }
-
-    /// Whether an action shows user-written text to others, and must be screened. Withdrawing a reaction shows no new
-    /// text, so it is not screened.
-    pub fn applies_to(action: &Action) -> bool {
-        matches!(
-            action,
-            Action::SendMessage { .. }
-                | Action::Reply { .. }
-                | Action::EditMessage { .. }
-                | Action::CreateRoom { .. }
-                | Action::SetTopic { .. }
-                | Action::Rename { .. }
-                | Action::Schedule { .. }
-                | Action::ScheduleWithToken { .. }
-                | Action::ScheduleWithFiles { .. }
-                | Action::SaveDraft { .. }
-                | Action::LogProfile { .. }
-                | Action::React { .. }
-                | Action::RedactMessage { .. }
-                | Action::Remove { .. }
-                | Action::AddHook { .. }
-        )
-    }
-
-    /// Whether an action can wait for the sender's confirmation or a reviewer's release. Other actions pass or fail
-    /// immediately.
-    pub fn can_be_held(action: &Action) -> bool {
-        Self::applies_to(action)
-            && !matches!(
-                action,
-                Action::React { .. }
-                    | Action::SaveDraft { .. }
-                    | Action::LogProfile { .. }
-                    | Action::RedactMessage { .. }
-                    | Action::Remove { .. }
-                    | Action::AddHook { .. }
-            )
-    }
-
-    /// Whether an action's text may be read by users who are not in the room now. For example, later members see room
-    /// names, topics and the words of slash commands.
-    pub fn has_open_audience(action: &Action) -> bool {
-        matches!(
-            action,
-            Action::CreateRoom { .. }
-                | Action::SetTopic { .. }
-                | Action::Rename { .. }
-                | Action::LogProfile { .. }
-                | Action::AddHook { .. }
-        )
     }
 
     /// Returns the indexes of the rules that match the content.

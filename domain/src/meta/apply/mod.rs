@@ -6,6 +6,7 @@ use std::borrow::Cow;
 
 use super::cluster::{failover, nodes, pending_homes, placement, restore, shards};
 use super::command::account::AccountAction;
+use super::command::approval::Approval;
 use super::command::failover::FailoverAction;
 use super::command::import::ImportAction;
 use super::command::shards::ShardAction;
@@ -57,7 +58,11 @@ pub(super) fn apply(
         return Ok(enrolment::enrolled_outcome(view, person, true));
     }
     let time_us = stage.warm.head.next_time(command.stamp_us);
+    let last_request = if cfg!(debug_assertions) { Some(approvals::board(stage)?.last_request) } else { None };
     let result = effect(stage, view, command, time_us)?;
+    if let Some(before) = last_request {
+        assert_declared_approval(&command.action, result, approvals::board(stage)?.last_request > before);
+    }
     let fingerprint = record(stage, command, time_us, result)?;
     let outcome = match result {
         Ok(()) => {
@@ -71,6 +76,17 @@ pub(super) fn apply(
     let number = command.action.kind().number();
     stage.put(Table::Dedup, &key, Some(DedupRow::encode(number, &outcome, &fingerprint, |_| {})));
     to_meta_outcome(stage, view, command, outcome, false)
+}
+
+/// Panics if a handler has not treated approval as its command declares.
+fn assert_declared_approval(action: &MetaAction, result: Result<(), Refusal>, has_requested: bool) {
+    let agrees = match action.approval() {
+        Approval::NotNeeded => !has_requested && result != Err(Refusal::SecondPerson),
+        Approval::Required => has_requested || result.is_err(),
+        Approval::Conditional | Approval::Implicit => true,
+        Approval::Prior => !has_requested,
+    };
+    assert!(agrees, "the handler of {:?} contradicts `Approval::{:?}`", action.kind(), action.approval());
 }
 
 /// Applies a command's effect. A refused command changes nothing.

@@ -3,6 +3,7 @@
 
 pub(super) mod account;
 mod action_enum;
+pub(super) mod approval;
 pub(super) mod audit;
 pub(super) mod failover;
 pub(super) mod import;

@@ -26,51 +26,7 @@ use crate::store::rows::{Table, expect_intact};
 
 /// Validates and creates an approval request. A request to lock a user out also signs them out immediately.
 pub(in crate::meta) fn request(cx: &mut Cx<'_, '_>, action: ApprovalAction) -> Checked {
-    if let Some((person, role, holds)) = action.role() {
-        if let Err(refusal) = roles::check_change(cx, person, role, holds)? {
-            return Ok(Err(refusal));
-        }
-    } else if let ApprovalAction::ResetPassword(person) = action {
-        if let Err(refusal) = roles::check_can_reset(cx, person)? {
-            return Ok(Err(refusal));
-        }
-    } else if let ApprovalAction::EndTokens(_) | ApprovalAction::Import(_) = action {
-        // These requests are only created implicitly, by an attempt to revoke the tokens or together with the import.
-        return Ok(Err(Refusal::InvalidAction));
-    } else if action.is_from_directory() {
-        if let Err(refusal) = directory_token::check_request(cx, action)? {
-            return Ok(Err(refusal));
-        }
-    } else if let ApprovalAction::ActivatePolicy { version } = action {
-        if !policy::can_activate(cx.stage, version)? {
-            return Ok(Err(Refusal::InvalidAction));
-        }
-    } else if let ApprovalAction::DeclareLost { ordinal, unconfine } = action {
-        if let Err(refusal) = lost_shards::check(cx, ordinal, unconfine) {
-            return Ok(Err(refusal));
-        }
-    } else if let ApprovalAction::Failover { site, destroyed } = action {
-        if let Err(refusal) = failover::check(cx, site, destroyed) {
-            return Ok(Err(refusal));
-        }
-    } else if let ApprovalAction::SetOffice(plan) = &action {
-        if let Err(refusal) = offices::check(cx.view, plan) {
-            return Ok(Err(refusal));
-        }
-    } else if let ApprovalAction::SetShard { ordinal, change } = action {
-        if let Err(refusal) = shard_sites::changed(cx.view, ordinal, change) {
-            return Ok(Err(refusal));
-        }
-    } else if let ApprovalAction::RemoveOffice(site) = action {
-        if let Err(refusal) = offices::check_removal(cx.view, site.as_str()) {
-            return Ok(Err(refusal));
-        }
-    } else if let ApprovalAction::TrustClocks { time_us } = action {
-        // The trusted cluster time must not run ahead of the clocks.
-        if !(1..=cx.time_us).contains(&time_us) {
-            return Ok(Err(Refusal::InvalidAction));
-        }
-    } else if let Err(refusal) = audit::check(cx, &action)? {
+    if let Err(refusal) = check_request(cx, action)? {
         return Ok(Err(refusal));
     }
     if let Err(refusal) = submit(cx, action)? {
@@ -83,6 +39,34 @@ pub(in crate::meta) fn request(cx: &mut Cx<'_, '_>, action: ApprovalAction) -> C
         ApprovalAction::LockOut(person) => directory_token::sign_out(cx, person),
         _ => Ok(Ok(())),
     }
+}
+
+/// Checks that a change may be requested now.
+fn check_request(cx: &mut Cx<'_, '_>, action: ApprovalAction) -> Checked {
+    let require = |is_valid: bool| if is_valid { Ok(()) } else { Err(Refusal::InvalidAction) };
+    Ok(match action {
+        ApprovalAction::SetOperator { person, operator } => {
+            roles::check_change(cx, person, Attribute::Operator, operator)?
+        }
+        ApprovalAction::SetOfficer { person, officer } => roles::check_change(cx, person, Attribute::Officer, officer)?,
+        ApprovalAction::ResetPassword(person) => roles::check_can_reset(cx, person)?,
+        // These requests are only created implicitly, by an attempt to revoke the tokens or together with the import.
+        ApprovalAction::EndTokens(_) | ApprovalAction::Import(_) => Err(Refusal::InvalidAction),
+        ApprovalAction::LockOut(_) | ApprovalAction::ChangeSignIns(_) => directory_token::check_request(cx, action)?,
+        ApprovalAction::ActivatePolicy { version } => require(policy::can_activate(cx.stage, version)?),
+        ApprovalAction::DeclareLost { ordinal, unconfine } => lost_shards::check(cx, ordinal, unconfine),
+        ApprovalAction::Failover { site, destroyed } => failover::check(cx, site, destroyed),
+        ApprovalAction::SetOffice(plan) => offices::check(cx.view, &plan),
+        ApprovalAction::SetShard { ordinal, change } => shard_sites::changed(cx.view, ordinal, change).map(drop),
+        ApprovalAction::RemoveOffice(site) => offices::check_removal(cx.view, site.as_str()),
+        // The trusted cluster time must not run ahead of the clocks.
+        ApprovalAction::TrustClocks { time_us } => require((1..=cx.time_us).contains(&time_us)),
+        ApprovalAction::GrantScope(_)
+        | ApprovalAction::LiftHold(_)
+        | ApprovalAction::ShortenRetention { .. }
+        | ApprovalAction::SetMinRetention { .. }
+        | ApprovalAction::EraseEarly(_) => audit::check(cx, &action)?,
+    })
 }
 
 /// Approves or rejects a request. The system approves a request when its waiting day is over, and rejects it after a
@@ -123,39 +107,7 @@ pub(in crate::meta) fn decide(cx: &mut Cx<'_, '_>, number: u64, approve: bool) -
     }
     // If the requester has lost their role, the automatic approval becomes a rejection.
     let approve = approve && is_valid;
-    let settled = match (request.action.role(), request.action) {
-        (Some((person, role, holds)), _) if approve => apply_role(cx, person, role, holds)?,
-        (_, ApprovalAction::ActivatePolicy { version }) if approve => policy::activate(cx, version)?,
-        (_, ApprovalAction::DeclareLost { ordinal, unconfine }) if approve => {
-            lost_shards::declare(cx, ordinal, unconfine, request.requested_by)
-        }
-        (_, ApprovalAction::Failover { site, destroyed }) if approve => {
-            failover::fence(cx, site, destroyed, request.requested_by)?
-        }
-        (_, ApprovalAction::SetOffice(plan)) if approve => {
-            let time_us = clock::at_least_trusted(cx.stage, cx.time_us)?;
-            offices::set(cx.stage, cx.view, &plan, time_us)
-        }
-        (_, ApprovalAction::SetShard { ordinal, change }) if approve => {
-            shard_sites::set(cx.stage, cx.view, ordinal, change)
-        }
-        (_, ApprovalAction::RemoveOffice(site)) if approve => offices::remove(cx.stage, cx.view, site.as_str()),
-        (_, ApprovalAction::TrustClocks { time_us }) if approve => {
-            clock::trust_time(cx.stage, time_us)?;
-            Ok(())
-        }
-        (_, ApprovalAction::EndTokens(person)) if approve => {
-            revocation::revoke(cx.stage, cx.view, person, 0, cx.time_us)?
-        }
-        (_, ApprovalAction::LockOut(person)) if approve => directory_token::lock_out(cx, person)?,
-        (_, ApprovalAction::ChangeSignIns(of)) if approve => {
-            directory_token::open_sign_ins(cx, of)?;
-            Ok(())
-        }
-        (_, ApprovalAction::Import(import)) => imports::settle(cx, import, approve)?,
-        (_, action) if action.is_compliance() => audit::settle(cx, &action, approve)?,
-        _ => Ok(()),
-    };
+    let settled = settle(cx, &request, approve)?;
     if settled.is_err() {
         return Ok(settled);
     }
@@ -165,6 +117,44 @@ pub(in crate::meta) fn decide(cx: &mut Cx<'_, '_>, number: u64, approve: bool) -
         rows::audit::index_event(cx, if approve { Kind::ActConfirmed } else { Kind::ActRefused });
     }
     Ok(Ok(()))
+}
+
+/// Makes the change of an approved request, or cleans up after a rejected one.
+fn settle(cx: &mut Cx<'_, '_>, request: &ApprovalRequest, approve: bool) -> Checked {
+    Ok(match request.action {
+        ApprovalAction::Import(import) => imports::settle(cx, import, approve)?,
+        ApprovalAction::GrantScope(_)
+        | ApprovalAction::LiftHold(_)
+        | ApprovalAction::ShortenRetention { .. }
+        | ApprovalAction::SetMinRetention { .. }
+        | ApprovalAction::EraseEarly(_) => audit::settle(cx, &request.action, approve)?,
+        _ if !approve => Ok(()),
+        ApprovalAction::SetOperator { person, operator } => apply_role(cx, person, Attribute::Operator, operator)?,
+        ApprovalAction::SetOfficer { person, officer } => apply_role(cx, person, Attribute::Officer, officer)?,
+        ApprovalAction::ActivatePolicy { version } => policy::activate(cx, version)?,
+        ApprovalAction::DeclareLost { ordinal, unconfine } => {
+            lost_shards::declare(cx, ordinal, unconfine, request.requested_by)
+        }
+        ApprovalAction::Failover { site, destroyed } => failover::fence(cx, site, destroyed, request.requested_by)?,
+        ApprovalAction::SetOffice(plan) => {
+            let time_us = clock::at_least_trusted(cx.stage, cx.time_us)?;
+            offices::set(cx.stage, cx.view, &plan, time_us)
+        }
+        ApprovalAction::SetShard { ordinal, change } => shard_sites::set(cx.stage, cx.view, ordinal, change),
+        ApprovalAction::RemoveOffice(site) => offices::remove(cx.stage, cx.view, site.as_str()),
+        ApprovalAction::TrustClocks { time_us } => {
+            clock::trust_time(cx.stage, time_us)?;
+            Ok(())
+        }
+        ApprovalAction::EndTokens(person) => revocation::revoke(cx.stage, cx.view, person, 0, cx.time_us)?,
+        ApprovalAction::LockOut(person) => directory_token::lock_out(cx, person)?,
+        ApprovalAction::ChangeSignIns(of) => {
+            directory_token::open_sign_ins(cx, of)?;
+            Ok(())
+        }
+        // The requester uses the approval later, to create the reset link.
+        ApprovalAction::ResetPassword(_) => Ok(()),
+    })
 }
 
 /// Refuses a decision on a request that concerns the actor, such as the loss of their own role. The requester may

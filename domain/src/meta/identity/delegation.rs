@@ -6,7 +6,6 @@ use crate::meta::model::policy::segments::Zone;
 use crate::meta::rows::users::{account_of, principal_of};
 use crate::model::member::Member;
 use crate::model::room::{Role, Room, Visibility};
-use crate::proposal::action::Action;
 use crate::store::rows::Rows;
 
 pub use crate::meta::rows::bots::bots_after;
@@ -50,18 +49,6 @@ impl Delegation {
 /// Whether the user is external, or their account expires.
 pub fn is_guest(account: &Attributes) -> bool {
     account.has(Attribute::Ends) || account.number(Attribute::Zone) == Some(Zone::Outside as i64)
-}
-
-/// Whether an action in a room is open to a bot that may only post.
-pub const fn is_posting(action: &Action) -> bool {
-    matches!(
-        action,
-        Action::SendMessage { .. }
-            | Action::Reply { .. }
-            | Action::EditMessage { .. }
-            | Action::MarkRead { .. }
-            | Action::Leave { .. }
-    )
 }
 
 /// Whether a bot must leave a room when its owner loses access to it. A bot that is the only owner stays, because no

@@ -1,7 +1,6 @@
 //! Approval requests, the changes that they can make, and their encodings.
 
 use super::account::VERSION;
-use super::attributes::Attribute;
 use super::audit::{MinRetention, RetentionTarget};
 use super::encoding::read_row;
 use super::office::{OfficePlan, SiteName};
@@ -82,15 +81,6 @@ pub enum ApprovalAction {
 }
 
 impl ApprovalAction {
-    /// If this is a role change, returns the user, the role, and whether the role is granted.
-    pub(in crate::meta) const fn role(&self) -> Option<(PersonId, Attribute, bool)> {
-        match *self {
-            Self::SetOperator { person, operator } => Some((person, Attribute::Operator, operator)),
-            Self::SetOfficer { person, officer } => Some((person, Attribute::Officer, officer)),
-            _ => None,
-        }
-    }
-
     /// Whether this is a compliance change, which records officers as well as operators may request and approve.
     pub const fn is_compliance(&self) -> bool {
         matches!(

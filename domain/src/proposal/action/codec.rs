@@ -13,9 +13,13 @@ impl Action {
         }
     }
 
-    /// Whether the action schedules a message.
-    pub const fn is_schedule(&self) -> bool {
-        matches!(self, Self::Schedule { .. } | Self::ScheduleWithToken { .. } | Self::ScheduleWithFiles { .. })
+    /// Returns the variant of the action that a cluster at `level` supports, if there is an earlier one. Routers do not
+    /// know the feature level, so they always send the newest variant.
+    pub const fn for_level(self, level: u64) -> Self {
+        match self {
+            Self::ScheduleWithToken { room, target, .. } if level < self.level() => Self::Schedule { room, target },
+            action => action,
+        }
     }
 
     /// Returns the action with a digest in place of a webhook's secret, for rows that outlive the webhook.

@@ -4,6 +4,8 @@ use crate::model::content::{Takes, Value};
 use crate::model::room::Visibility;
 
 pub(super) const NOTHING: Takes = Takes::only(&[], &[]);
+pub(super) const ANYTHING: Takes = Takes::ANYTHING;
+pub(super) const TEXT: Takes = Takes::only(&[Value::Text], &[]);
 /// A text, with optional mentions, attachments and markers.
 pub(super) const MESSAGE: Takes = Takes::only(
     &[Value::Text],
@@ -25,7 +27,7 @@ pub(super) const EDITED: Takes = Takes::only(
     &[Value::Text],
     &[Value::Mentions, Value::Groups, Value::All, Value::Confirmed, Value::Written, Value::Reviewer, Value::Recovered],
 );
-pub(super) const NAME_AND_TOPIC: Takes =
+const NAME_AND_TOPIC: Takes =
     Takes::only(&[Value::Name], &[Value::Topic, Value::Confirmed, Value::Written, Value::Reviewer]);
 pub(super) const TOPIC: Takes = Takes::only(&[Value::Topic], &[Value::Confirmed, Value::Written, Value::Reviewer]);
 pub(super) const NAME: Takes = Takes::only(&[Value::Name], &[]);
@@ -61,6 +63,10 @@ pub(super) const IMPORTED_MESSAGE: Takes =
     Takes::only(&[Value::Imported, Value::Written, Value::Text], &[Value::Files, Value::AlsoInRoom]);
 pub(super) const IMPORTED_EDIT: Takes = Takes::only(&[Value::Imported, Value::Written, Value::Text], &[]);
 pub(super) const IMPORTED_REACTION: Takes = Takes::only(&[Value::Imported, Value::Written, Value::Reaction], &[]);
+
+pub(super) const fn new_room(visibility: Visibility) -> Takes {
+    if matches!(visibility, Visibility::Direct | Visibility::Group) { NOTHING } else { NAME_AND_TOPIC }
+}
 
 pub(super) const fn imported_room(visibility: Visibility) -> Takes {
     if matches!(visibility, Visibility::Direct | Visibility::Group) { CLAIM } else { IMPORTED_NAME }

@@ -1,4 +1,13 @@
 use super::*;
+use crate::base::refusal::Refusal;
+use crate::limits::MAX_TEXT_BYTES;
+use crate::model::content::{Content, Value};
+
+const ROOM: RoomId = RoomId::from_bytes([1; 16]);
+
+fn named(name: &str) -> Content {
+    Content { name: Some(name.to_owned()), ..Content::default() }
+}
 
 #[test]
 fn actions_round_trip_and_have_unique_numbers() {
@@ -20,4 +29,41 @@ fn accessors_return_room_person_and_target() {
     let refused = Action::Refused { room: Some(room), reason: 1, count: 1, first_us: 0, last_us: 0 };
     assert_eq!(about(refused), (Some(room), None, None, None));
     assert_eq!(refused.scope(person), *person.as_bytes());
+}
+
+#[test]
+fn message_text_must_be_present_and_within_limit() {
+    let check = |content: &Content| Action::SendMessage { room: ROOM }.takes().check(content, 1);
+    assert_eq!(check(&Content::text("x".repeat(MAX_TEXT_BYTES))), Ok(()));
+    assert_eq!(check(&Content::text("x".repeat(MAX_TEXT_BYTES + 1))), Err(Refusal::TextTooLong));
+    assert_eq!(check(&Content::text("")), Err(Refusal::InvalidContent));
+    assert_eq!(check(&named("x")), Err(Refusal::InvalidContent));
+}
+
+#[test]
+fn room_name_must_be_one_printable_line() {
+    let takes = Action::CreateRoom { room: ROOM, visibility: Visibility::Public, peer: None }.takes();
+    assert_eq!(takes.check(&named("Incident 7"), 1), Ok(()));
+    for bad in ["", " ", "two\nlines", "bell\u{7}"] {
+        assert_eq!(takes.check(&named(bad), 1), Err(Refusal::InvalidContent), "{bad:?}");
+    }
+}
+
+#[test]
+fn text_that_a_user_writes_in_a_room_is_screened() {
+    let typed = [Value::Text, Value::Name, Value::Topic, Value::Reason, Value::Reaction, Value::Url];
+    for action in Action::EXAMPLES.iter().filter(|action| action.place().is_some() && !action.checks().internal) {
+        // Removing a reaction shows no new text, and only operators can request the other two.
+        let is_exempt = matches!(action, Action::Unreact { .. } | Action::Close { .. } | Action::NameOwner { .. });
+        if !is_exempt && typed.iter().any(|value| action.takes().allows(*value)) {
+            assert!(action.checks().screening.is_some(), "{action:?}");
+        }
+    }
+}
+
+#[test]
+fn users_cannot_request_import_actions() {
+    for action in Action::EXAMPLES.iter().filter(|action| action.is_import()) {
+        assert!(action.checks().internal, "{action:?}");
+    }
 }

@@ -4,7 +4,6 @@ use std::{sync::Arc, time::Duration};
 
 use bytes::Bytes;
 use futures_util::FutureExt;
-use hansard_domain::meta::identity::delegation::is_posting;
 use hansard_domain::{PersonId, Refusal, RoomId, ShardId, meta::MetaView};
 use hansard_failpoint::{self as failpoint, Point};
 use hansard_proto::{
@@ -255,7 +254,7 @@ impl PendingCall {
             Err(status) => return self.reply(Err(status)),
         };
         let provisional_index = shard.provisional_index();
-        let checking_node = (!is_posting(&request.action)).then(|| self.node.clone());
+        let checking_node = (!request.action.checks().open_to_restricted_bots).then(|| self.node.clone());
         let answer = move |outcome| {
             let answer = proposals::proposed(&self.node, outcome, provisional_index.is_provisional());
             self.reply(answer);

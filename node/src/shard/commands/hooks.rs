@@ -78,7 +78,7 @@ impl ShardHandle {
 
     /// Whether an action adds a webhook whose URL the policy does not allow.
     pub(super) fn has_barred_target(&self, action: &Action, content: &Content) -> bool {
-        if !matches!(action, Action::AddHook { .. }) {
+        if !action.checks().hook_target {
             return false;
         }
         let url = NewHook::from_content(content).ok().and_then(|hook| hook.target());

@@ -10,20 +10,8 @@ use crate::shard::policy::room_policy::PolicyEpoch;
 use crate::shard::propose::batch::Permitted;
 use crate::shard::request::{ProposeRequest, unstamped};
 
-pub(super) const fn affects_bots(action: &Action) -> bool {
-    matches!(
-        action,
-        Action::Join { .. }
-            | Action::Invite { .. }
-            | Action::Leave { .. }
-            | Action::Remove { .. }
-            | Action::SetRole { .. }
-            | Action::MakePrivate { .. }
-    )
-}
-
 impl ShardHandle {
-    /// Proposes an authorised command for which [`affects_bots`] holds.
+    /// Proposes an authorised command that changes a membership.
     pub(super) async fn change_membership(&self, epoch: PolicyEpoch, item: Permitted) -> Result<Outcome, ProposeError> {
         let (actor, action) = (item.actor, item.action);
         let request =

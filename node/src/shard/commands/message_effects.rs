@@ -1,5 +1,6 @@
 //! Attaches a message's side effects to its command: mentions, and an absent recipient's auto-reply.
 
+use hansard_domain::checks::SideEffects;
 use hansard_domain::{Action, Content, LoadedFacts, PersonId, RoomId, read};
 use hansard_policy::decide;
 use hansard_storage::{ShardRows, StoreError};
@@ -20,12 +21,12 @@ impl ShardHandle {
         facts: &LoadedFacts,
     ) -> Result<bool, StoreError> {
         let Some(room) = item.action.place() else { return Ok(true) };
-        if content.has_mentions() && !item.action.is_schedule() {
+        if content.has_mentions() {
             item.mentioned = self.people().mentioned(rows, room, content)?;
         }
-        let is_message = matches!(item.action, Action::SendMessage { .. } | Action::Reply { .. });
+        let gets_auto_reply = item.action.checks().side_effects == Some(SideEffects::MentionsAndAutoReply);
         let other = facts.room.as_ref().and_then(|state| state.peer(item.actor));
-        let Some(other) = other.filter(|_| is_message) else { return Ok(true) };
+        let Some(other) = other.filter(|_| gets_auto_reply) else { return Ok(true) };
         if content.automatic.is_none() {
             item.auto_reply = self.auto_reply_of(epoch, rows, room, other)?.map(Box::new);
         }

@@ -1,6 +1,7 @@
 //! The commands of a room shard: users' requests and their refusals, and the commands that operators, workers and
 //! timers issue.
 
+mod action_checks;
 mod branches;
 mod containment;
 mod hooks;

@@ -6,6 +6,7 @@
 
 use std::hash::{DefaultHasher, Hash, Hasher};
 
+use hansard_domain::checks::Screening;
 use hansard_domain::meta::compliance::policy::{ContentAction, Segments};
 use hansard_domain::{
     Action, Content, Decided, Facts, HookUrl, Outcome, PersonId, Refusal, RequestId, Review, RoomId, RuleId, read,
@@ -39,7 +40,8 @@ impl ShardHandle {
         content: &Content,
     ) -> Result<Option<String>, StoreError> {
         let Some(screen) = self.rules.screen() else { return Ok(None) };
-        let Some(room) = item.action.place().filter(|_| Screen::applies_to(&item.action)) else { return Ok(None) };
+        let checks = item.action.checks();
+        let Some((room, screening)) = item.action.place().zip(checks.screening) else { return Ok(None) };
         // Members see the host of a webhook's URL, and its receiver gets all of it.
         let url = content.url.as_ref().and_then(|url| url.parse::<HookUrl>().ok());
         let found = match &url {
@@ -49,28 +51,26 @@ impl ShardHandle {
         if !found.is_empty() {
             let writer = self.rules.segments_of(&[item.actor])?[0];
             let matters = |readers| screen.evaluate(&found, writer, readers).is_some();
-            let readers = match url.is_some() || Screen::has_open_audience(&item.action) {
+            let readers = match url.is_some() || checks.open_audience {
                 true => Segments::ANYBODY,
                 false => self.room_policy.current_occupancy(&self.rules, rows, epoch, room, matters)?,
             };
-            // For a scheduled message, `Ask` and `Refuse` rules apply immediately. `Log` and `Hold` rules apply when it
-            // is sent.
             let is_due = |effect: &ContentAction| match effect {
-                _ if !item.action.is_schedule() => true,
+                _ if screening != Screening::Scheduled => true,
                 ContentAction::Log | ContentAction::Hold => false,
                 ContentAction::Ask => content.confirmed.is_none(),
                 ContentAction::Refuse => true,
             };
             if let Some(found) = screen.evaluate(&found, writer, readers).filter(|found| is_due(&found.action)) {
-                // No member reads a draft, so it is never reviewed. The message that is sent from it is.
-                if !matches!(item.action, Action::SaveDraft { .. }) {
+                if screening != Screening::Private {
                     item.review = Some(Box::new(Review::Found(found.rules)));
                 }
+                let can_be_held = matches!(screening, Screening::Holdable | Screening::Scheduled);
                 let rule = match found.action {
                     ContentAction::Log => return Ok(None),
                     ContentAction::Ask if content.confirmed.is_some() => return Ok(None),
-                    ContentAction::Ask if Screen::can_be_held(&item.action) => RuleId::ContentWarns,
-                    ContentAction::Hold if Screen::can_be_held(&item.action) => RuleId::ContentIsHeld,
+                    ContentAction::Ask if can_be_held => RuleId::ContentWarns,
+                    ContentAction::Hold if can_be_held => RuleId::ContentIsHeld,
                     ContentAction::Ask | ContentAction::Hold | ContentAction::Refuse => RuleId::ContentIsRefused,
                 };
                 item.rule = rule.number();
@@ -91,9 +91,7 @@ impl ShardHandle {
         request: RequestId,
         action: &Action,
     ) -> Result<Option<String>, StoreError> {
-        if !screen.has_sampling()
-            || !matches!(action, Action::SendMessage { .. } | Action::Reply { .. } | Action::LogProfile { .. })
-        {
+        if !screen.has_sampling() || !action.checks().sampled {
             return Ok(None);
         }
         let mut hasher = DefaultHasher::new();

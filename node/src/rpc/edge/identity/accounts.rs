@@ -6,11 +6,9 @@ use hansard_domain::level::UPLOAD_SECRET;
 use hansard_domain::limits::MAX_PAGE;
 use hansard_domain::meta::cluster::failover::OFFICE_REACHABLE;
 use hansard_domain::meta::compliance::approvals::{self, ApprovalAction};
-use hansard_domain::meta::compliance::audit::AuditAction;
-use hansard_domain::meta::compliance::imports::{ImportAction, is_locked_account};
-use hansard_domain::meta::compliance::policy::PolicyAction;
+use hansard_domain::meta::compliance::imports::is_locked_account;
 use hansard_domain::meta::identity::{self, AccountAction, CredentialKind, NotesKind};
-use hansard_domain::meta::{self as domain, MetaAction, MetaCommand, MetaOutcome};
+use hansard_domain::meta::{self as domain, Approval, MetaAction, MetaCommand, MetaOutcome};
 use hansard_domain::read::Listing;
 use hansard_domain::{CredentialId, GroupId, Kind, PersonId, Refusal, RequestId};
 use hansard_policy::decide_meta;
@@ -101,37 +99,24 @@ pub(crate) async fn change(
         MetaOutcome::Enrolled { .. } => return Err(status::unknown_outcome("unexpected response type from meta")),
     };
     let read_result = move |rows: &ShardRows| {
-        let action = match &action {
-            MetaAction::Account(action) => action,
-            // Proposing a policy creates an approval request.
-            MetaAction::Policy(PolicyAction::Propose(_)) => {
-                let act = approvals::approval_requested_at(rows, time_us)?;
-                let row = act.map(|act| approvals::approval_request(rows, act)).transpose()?.flatten();
-                return Ok((None, act, row));
+        let person = match &action {
+            MetaAction::Account(AccountAction::MakeAccount { issuer, subject, .. }) => {
+                domain::find_person(rows, issuer, subject)?
             }
-            _ => return Ok((None, None, None)),
-        };
-        let person = match action {
-            AccountAction::MakeAccount { issuer, subject, .. } => domain::find_person(rows, issuer, subject)?,
-            AccountAction::AcceptInvitation { invitation, person, .. } => {
+            MetaAction::Account(AccountAction::AcceptInvitation { invitation, person, .. }) => {
                 let created = domain::person(rows, *person)?;
                 // If no account was created, the invitation set a new password for an existing account.
                 created.or(domain::find_person(rows, identity::OWN_ISSUER, &invitation.to_string())?)
             }
-            action => action.person().map(|person| domain::person(rows, person)).transpose()?.flatten(),
-        };
-        let act = match action {
-            // Some of these actions create an approval request.
-            AccountAction::RequestApproval(_)
-            | AccountAction::Audit(AuditAction::RequestScope { .. })
-            | AccountAction::Import(ImportAction::Request { .. }) => approvals::approval_requested_at(rows, time_us)?,
-            AccountAction::Audit(
-                AuditAction::SetRetention { .. }
-                | AuditAction::SetMinRetention { .. }
-                | AuditAction::RequestErasure { .. },
-            ) => approvals::approval_requested_at(rows, time_us)?,
-            AccountAction::Approve(act) | AccountAction::Reject(act) => Some(*act),
+            MetaAction::Account(action) => {
+                action.person().map(|person| domain::person(rows, person)).transpose()?.flatten()
+            }
             _ => None,
+        };
+        let act = match (&action, action.approval()) {
+            (MetaAction::Account(AccountAction::Approve(act) | AccountAction::Reject(act)), _) => Some(*act),
+            (_, Approval::Required | Approval::Conditional) => approvals::approval_requested_at(rows, time_us)?,
+            (_, Approval::NotNeeded | Approval::Implicit | Approval::Prior) => None,
         };
         let row = act.map(|act| approvals::approval_request(rows, act)).transpose()?.flatten();
         Ok((person, act, row))
