@@ -88,8 +88,8 @@ fn locked<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
     mutex.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
-/// Verifies the audit logs as the worker `name`, resuming from the file `state`. Calls `on_verified` with the numbers of
-/// entries and shards when it has caught up. Unless `once` is set, it then continues until a stop signal arrives.
+/// Verifies the audit logs as the worker `name`, resuming from the file `state`. Calls `on_verified` with the numbers
+/// of entries and shards when it has caught up. Unless `once` is set, it then continues until a stop signal arrives.
 pub async fn run(
     record: Record,
     name: String,
