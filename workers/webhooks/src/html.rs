@@ -1,31 +1,20 @@
-//! Finds the title, description and site name in the start of an HTML page, in one pass. It reads only `title` and
-//! `meta` tags, so it needs no document tree. The results are untrusted plain text.
+//! Finds the title, description and site name in the start of an HTML page. It reads only `title` and `meta` tags, so
+//! it needs no document tree. The results are untrusted plain text.
 
 use hansard_domain::link_preview::LinkPreview;
+use html5gum::{DefaultEmitter, Emitter, ForwardingEmitter, StartTag, State, Token, Tokenizer};
 
 /// The bytes that are decoded of one text. A preview keeps far fewer.
 const MAX_TEXT_BYTES: usize = 4 << 10;
 /// The bytes at the start of a page in which it must declare its encoding.
 const CHARSET_BYTES: usize = 1_024;
-/// The bytes between `&` and `;` in the longest character reference that is decoded.
-const MAX_REFERENCE_BYTES: usize = 10;
 
 /// The names of the `meta` tags that are read.
 const KEYS: [&str; 6] =
     ["og:title", "twitter:title", "og:description", "twitter:description", "description", "og:site_name"];
 
-/// The elements whose content is not markup of the page itself.
-const SKIPPED: [&str; 6] = ["script", "style", "svg", "template", "textarea", "noscript"];
-
-/// The names of the characters from U+00C0 to U+00FF.
-const LATIN_NAMES: &str = "Agrave Aacute Acirc Atilde Auml Aring AElig Ccedil Egrave Eacute Ecirc Euml Igrave Iacute \
-    Icirc Iuml ETH Ntilde Ograve Oacute Ocirc Otilde Ouml times Oslash Ugrave Uacute Ucirc Uuml Yacute THORN szlig \
-    agrave aacute acirc atilde auml aring aelig ccedil egrave eacute ecirc euml igrave iacute icirc iuml eth ntilde \
-    ograve oacute ocirc otilde ouml divide oslash ugrave uacute ucirc uuml yacute thorn yuml";
-/// The names of the characters in [`SYMBOLS`].
-const SYMBOL_NAMES: &str = "amp lt gt quot apos nbsp shy ndash mdash hellip lsquo rsquo ldquo rdquo bdquo \
-    laquo raquo middot bull copy reg trade euro pound";
-const SYMBOLS: &str = "&<>\"'\u{a0}\u{ad}–—…‘’“”„«»·•©®™€£";
+/// The value of each of [`KEYS`], and then the title. Missing ones are empty.
+type Texts = [Vec<u8>; KEYS.len() + 1];
 
 /// Builds the preview of `link` from the start of a response's body. Returns `None` unless it is an HTML page with a
 /// title in UTF-8 or ISO 8859-1.
@@ -34,128 +23,116 @@ pub fn preview_of(link: &str, content_type: &str, page: &[u8]) -> Option<LinkPre
     if !matches!(media_type.as_str(), "text/html" | "application/xhtml+xml") {
         return None;
     }
-    let declares_latin = |text: &[u8]| find(text, b"iso-8859-1").or_else(|| find(text, b"windows-1252")).is_some();
     let is_latin = declares_latin(content_type.as_bytes()) || declares_latin(&page[..page.len().min(CHARSET_BYTES)]);
-    let (title, [og_title, twitter_title, og_description, twitter_description, description, site]) = scan(page);
-    let first = |texts: &[&[u8]]| {
-        texts.iter().map(|text| decode(text, is_latin)).find(|text| !text.trim().is_empty()).unwrap_or_default()
-    };
-    let title = first(&[og_title, twitter_title, title]);
-    let description = first(&[og_description, twitter_description, description]);
-    Some(LinkPreview::new(link, &title, &description, &first(&[site]))).filter(|preview| !preview.title.is_empty())
-}
-
-/// Returns the first title, and the first value for each of [`KEYS`]. Missing ones are empty.
-fn scan(mut page: &[u8]) -> (&[u8], [&[u8]; KEYS.len()]) {
-    let (mut title, mut values): (&[u8], [&[u8]; KEYS.len()]) = Default::default();
-    while let Some(start) = page.iter().position(|byte| *byte == b'<') {
-        page = &page[start + 1..];
-        if page.starts_with(b"!--") {
-            page = &page[find(page, b"-->").unwrap_or(page.len())..];
-            continue;
-        }
-        if !page.first().is_some_and(u8::is_ascii_alphabetic) {
-            continue;
-        }
-        let name = take_until(&mut page, |byte| byte.is_ascii_whitespace() || matches!(byte, b'/' | b'>'));
-        let Some((key, content)) = attributes(&mut page) else { break };
-        let is = |known: &str| name.eq_ignore_ascii_case(known.as_bytes());
-        if is("meta") {
-            let at = KEYS.iter().position(|known| key.eq_ignore_ascii_case(known.as_bytes()));
-            if let Some(at) = at.filter(|at| values[*at].is_empty()) {
-                values[at] = content;
-            }
-        } else if is("title") || SKIPPED.into_iter().any(is) {
-            let Some(end) = find(page, &[b"</".as_slice(), name].concat()) else { break };
-            if is("title") && title.is_empty() {
-                title = &page[..end];
-            }
-            page = &page[end..];
+    let page = escape_invalid_references(page);
+    let mut texts = scan(&page).map(|text| decode(&text));
+    // Many pages that declare ISO 8859-1 are in UTF-8, so that is tried first.
+    if is_latin && texts.contains(&None) {
+        let converted: String = page.into_iter().map(char::from).collect();
+        for (text, latin) in texts.iter_mut().zip(scan(converted.as_bytes())) {
+            *text = text.take().or_else(|| decode(&latin));
         }
     }
-    (title, values)
+    let [og_title, twitter_title, og_description, twitter_description, description, site, title] =
+        texts.map(|text| text.filter(|text| !text.trim().is_empty()));
+    let title = og_title.or(twitter_title).or(title)?;
+    let description = og_description.or(twitter_description).or(description).unwrap_or_default();
+    Some(LinkPreview::new(link, &title, &description, &site.unwrap_or_default()))
+        .filter(|preview| !preview.title.is_empty())
 }
 
-/// Consumes the rest of a tag, and returns its `property` or `name`, and its `content`. Returns `None` if the tag is
-/// incomplete.
-fn attributes<'a>(page: &mut &'a [u8]) -> Option<(&'a [u8], &'a [u8])> {
-    let (mut key, mut content): (&[u8], &[u8]) = Default::default();
-    loop {
-        take_until(page, |byte| !byte.is_ascii_whitespace() && byte != b'/');
-        if take_byte(page, b'>') {
-            return Some((key, content));
+fn declares_latin(text: &[u8]) -> bool {
+    let text = String::from_utf8_lossy(text).to_ascii_lowercase();
+    text.contains("iso-8859-1") || text.contains("windows-1252")
+}
+
+/// Discards syntax errors. The tokenizer would queue a token for each, which takes hundreds of bytes per byte of input.
+#[derive(Default)]
+struct WithoutErrors(DefaultEmitter);
+
+impl ForwardingEmitter for WithoutErrors {
+    type Token = Token;
+
+    fn inner(&mut self) -> &mut impl Emitter<Token = Token> {
+        &mut self.0
+    }
+
+    fn should_emit_errors(&mut self) -> bool {
+        false
+    }
+
+    fn emit_error(&mut self, _: html5gum::Error) {}
+}
+
+/// Returns the first text of each kind that is not empty.
+fn scan(page: &[u8]) -> Texts {
+    let mut texts = Texts::default();
+    let mut open_title: Option<Vec<u8>> = None;
+    let mut tokenizer = Tokenizer::new_with_emitter(page, WithoutErrors::default());
+    while let Some(Ok(token)) = tokenizer.next() {
+        let mut found = None;
+        match token {
+            Token::StartTag(tag) => match tag.name.as_slice() {
+                b"meta" => found = meta(&tag),
+                b"title" => {
+                    open_title = Some(Vec::new());
+                    tokenizer.set_state(State::RcData);
+                }
+                // The content of these elements is not markup of the page itself.
+                b"script" | b"style" | b"svg" | b"template" | b"textarea" | b"noscript" => {
+                    tokenizer.set_state(State::RawText);
+                }
+                _ => {}
+            },
+            Token::String(text) => open_title.iter_mut().for_each(|title| title.extend_from_slice(&text)),
+            Token::EndTag(_) => found = open_title.take().map(|title| (KEYS.len(), title)),
+            _ => {}
         }
-        if page.is_empty() {
-            return None;
-        }
-        let name = take_until(page, |byte| byte.is_ascii_whitespace() || matches!(byte, b'/' | b'>' | b'='));
-        take_until(page, |byte| !byte.is_ascii_whitespace());
-        if !take_byte(page, b'=') {
-            continue;
-        }
-        take_until(page, |byte| !byte.is_ascii_whitespace());
-        let value = match [b'"', b'\''].into_iter().find(|quote| take_byte(page, *quote)) {
-            Some(quote) => {
-                let value = take_until(page, |byte| byte == quote);
-                take_byte(page, quote);
-                value
-            }
-            None => take_until(page, |byte| byte.is_ascii_whitespace() || byte == b'>'),
-        };
-        if name.eq_ignore_ascii_case(b"content") {
-            content = value;
-        } else if name.eq_ignore_ascii_case(b"property") || (key.is_empty() && name.eq_ignore_ascii_case(b"name")) {
-            key = value;
+        if let Some((at, text)) = found.filter(|(at, _)| texts[*at].is_empty()) {
+            texts[at] = text;
         }
     }
+    texts
 }
 
-fn take_until<'a>(page: &mut &'a [u8], ends: impl Fn(u8) -> bool) -> &'a [u8] {
-    let whole: &'a [u8] = page;
-    let (taken, rest) = whole.split_at(whole.iter().position(|byte| ends(*byte)).unwrap_or(whole.len()));
-    *page = rest;
-    taken
+/// Returns the position of a `meta` tag's name in [`KEYS`], and its content.
+fn meta(tag: &StartTag<()>) -> Option<(usize, Vec<u8>)> {
+    let attribute = |name: &str| tag.attributes.get(name.as_bytes()).filter(|value| !value.is_empty());
+    let key = attribute("property").or_else(|| attribute("name"))?;
+    let at = KEYS.iter().position(|known| key.eq_ignore_ascii_case(known.as_bytes()))?;
+    Some((at, attribute("content")?.to_vec()))
 }
 
-fn take_byte(page: &mut &[u8], wanted: u8) -> bool {
-    let is_next = page.first() == Some(&wanted);
-    *page = &page[usize::from(is_next)..];
-    is_next
-}
-
-/// Finds a word in any letter case.
-fn find(text: &[u8], word: &[u8]) -> Option<usize> {
-    text.windows(word.len()).position(|part| part.eq_ignore_ascii_case(word))
-}
-
-/// Decodes a text and its character references. A text in another encoding is dropped, because it would be unreadable.
-fn decode(bytes: &[u8], is_latin: bool) -> String {
-    let (is_cut, bytes) = (bytes.len() > MAX_TEXT_BYTES, &bytes[..bytes.len().min(MAX_TEXT_BYTES)]);
-    let text: String = match std::str::from_utf8(bytes) {
-        Ok(text) => text.to_owned(),
-        Err(error) if is_cut && error.error_len().is_none() => String::from_utf8_lossy(bytes).into_owned(),
-        Err(_) if is_latin => bytes.iter().copied().map(char::from).collect(),
-        Err(_) => return String::new(),
-    };
-    let mut parts = text.split('&');
-    let mut decoded = parts.next().unwrap_or_default().to_owned();
+/// Keeps the tokenizer from turning numeric references into U+FFFD. A number that is no character stays as it is
+/// written, and zero becomes an invisible character, which a preview omits.
+fn escape_invalid_references(page: &[u8]) -> Vec<u8> {
+    let mut parts = page.split(|byte| *byte == b'&');
+    let mut escaped = parts.next().unwrap_or_default().to_vec();
     for part in parts {
-        let reference = part.split_once(';').filter(|(name, _)| name.len() <= MAX_REFERENCE_BYTES);
-        let (first, rest) = reference.and_then(|(name, rest)| Some((character(name)?, rest))).unwrap_or(('&', part));
-        decoded.push(first);
-        decoded.push_str(rest);
+        let (start, rest) = match numeric_reference(part) {
+            Some((0, rest)) => ("\u{1}", rest),
+            Some((number, _)) if char::from_u32(number).is_none() => ("&amp;", part),
+            _ => ("&", part),
+        };
+        escaped.extend_from_slice(start.as_bytes());
+        escaped.extend_from_slice(rest);
     }
-    decoded
+    escaped
 }
 
-/// Returns the character for a numeric reference or a common named one.
-fn character(name: &str) -> Option<char> {
-    if let Some(number) = name.strip_prefix('#') {
-        let (digits, radix) = number.strip_prefix(['x', 'X']).map_or((number, 10), |digits| (digits, 16));
-        return char::from_u32(u32::from_str_radix(digits, radix).ok()?);
-    }
-    let mut named = SYMBOL_NAMES.split(' ').zip(SYMBOLS.chars()).chain(LATIN_NAMES.split(' ').zip('\u{c0}'..='\u{ff}'));
-    named.find(|(known, _)| *known == name).map(|(_, character)| character)
+/// Parses the text after an ampersand, and returns the number and the text after the semicolon.
+fn numeric_reference(text: &[u8]) -> Option<(u32, &[u8])> {
+    let mut parts = text.strip_prefix(b"#")?.splitn(2, |byte| *byte == b';');
+    let number = str::from_utf8(parts.next()?).ok()?;
+    let (digits, radix) = number.strip_prefix(['x', 'X']).map_or((number, 10), |digits| (digits, 16));
+    Some((u32::from_str_radix(digits, radix).ok()?, parts.next()?))
+}
+
+/// Decodes the start of a text. Returns `None` if it is not UTF-8, because it would be unreadable.
+fn decode(bytes: &[u8]) -> Option<String> {
+    let (is_cut, bytes) = (bytes.len() > MAX_TEXT_BYTES, &bytes[..bytes.len().min(MAX_TEXT_BYTES)]);
+    let is_utf8 = str::from_utf8(bytes).err().is_none_or(|error| is_cut && error.error_len().is_none());
+    is_utf8.then(|| String::from_utf8_lossy(bytes).into_owned())
 }
 
 #[cfg(test)]
@@ -189,6 +166,14 @@ mod tests {
         ] {
             assert_eq!(title(page.as_bytes()).as_deref(), Some(expected), "{page}");
         }
+    }
+
+    #[test]
+    fn all_named_references_are_decoded() {
+        assert_eq!(title(b"<title>&Scaron;koda c&oelig;ur</title>").as_deref(), Some("Škoda cœur"));
+        assert_eq!(title(b"<meta name=og:title content='&Scaron;koda c&oelig;ur'>").as_deref(), Some("Škoda cœur"));
+        let latin = title(b"<meta charset=iso-8859-1><title>\xbbSpa\xdf\xab &Scaron;</title>");
+        assert_eq!(latin.as_deref(), Some("»Spaß« Š"));
     }
 
     #[test]
