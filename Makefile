@@ -62,10 +62,8 @@ instructions: deps-test ## Compare the instruction counts of the hot paths with 
 properties: deps ## Run the property tests with new random cases | CASES=20000, SEED=number
 	@$(ENV) && CASES=$(CASES) SEED=$(SEED) scripts/properties.sh
 
-fuzz: deps ## Fuzz the parsers | SECONDS=60, SEED=number, TARGET=name; INPUT=hex or FIRST=number replays an input
-	@$(ENV) && scripts/cargo.sh build --bin hansard-fuzz && exec "$(PROGRAMS)/hansard-fuzz" \
-		$(if $(SECONDS),--seconds $(SECONDS)) $(if $(SEED),--seed $(SEED)) \
-		$(if $(TARGET),--target $(TARGET)) $(if $(FIRST),--first $(FIRST)) $(if $(INPUT),--input $(INPUT))
+fuzz: deps ## Fuzz the parsers with libFuzzer | SECONDS=60, SEED=number, TARGET=name or prefix; INPUT=file replays an input | LIGHT=1 builds only the import and webhook parsers
+	@$(ENV) && FUZZ_SECONDS='$(SECONDS)' SEED='$(SEED)' TARGET='$(TARGET)' INPUT='$(INPUT)' LIGHT='$(LIGHT)' exec tests/fuzz/run.sh
 
 sim: deps ## Simulate the whole stack under faults | SEEDS=50 seeds, starting at FIRST=0; FIRST=1000000000 simulates offices, FIRST=2000000000 adds shards, FIRST=4000000000 adds webhooks, and FIRST=5000000000 also drafts, link previews and statuses | FIRST=6000000000 draws the layout and the operator commands | SEED=7 replays one seed and prints its trace; TRACE=file saves the full trace | SEED=3000000000 grows to NODES=54 nodes | LIMITS=1 adds stale disks and large clock jumps, whose detection has known limits
 	@$(ENV) && scripts/cargo.sh build --bin hansard-sim && $(if $(LIMITS),HANSARD_SIM_LIMITS=1) $(if $(NODES),HANSARD_SIM_NODES=$(NODES)) exec "$(PROGRAMS)/hansard-sim" \

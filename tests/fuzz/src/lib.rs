@@ -1,20 +1,18 @@
-//! Fuzzes parsers of external input with structure-aware mutations of valid inputs. Each parser is a [`Target`]
-//! with a property beyond not panicking: accepted input re-encodes to the same or to a stable form, refused input gives
-//! a typed error, and memory use is proportional to the input.
+//! The fuzz targets for parsers of external input. Each parser is a [`Target`] with a property beyond not panicking:
+//! accepted input re-encodes to the same or to a stable form, refused input gives a typed error, and memory use is
+//! proportional to the input.
 //!
-//! An input depends only on the seed, the target's name and the input's number, so it can always be reproduced.
+//! `make fuzz` runs the targets under libFuzzer, and the crate's tests run them on a fixed set of inputs.
 
 #![warn(missing_docs)]
+#![cfg_attr(not(feature = "server"), allow(dead_code, reason = "only the other targets use some of the helpers"))]
 
+#[cfg(feature = "server")]
 mod corpus;
+mod dictionary;
 mod meter;
-mod mutate;
 mod property;
-mod rng;
-mod run;
-mod shrink;
 mod target;
 pub mod targets;
 
-pub use run::{FailingInput, Failure, Prepared, Tally};
-pub use target::{Allowance, Handled, Shape, Target, Verdict};
+pub use target::{Handled, MAX_INPUT_BYTES, Target, Verdict};

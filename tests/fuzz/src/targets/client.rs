@@ -7,7 +7,7 @@ use tonic::Code;
 
 use crate::corpus::messages::samples;
 use crate::property::{reencodes_stably, refused, require};
-use crate::target::{Handled, Shape, Target, Verdict};
+use crate::target::{Handled, Target, Verdict};
 
 pub(super) const TARGETS: [Target; 5] = [
     protobuf("client/frame-up", || samples("hansard.v1.ConnectRequest"), message::<v1::ConnectRequest>),
@@ -22,7 +22,7 @@ const ROOM: RoomId = RoomId::from_bytes([0x0f; 16]);
 pub(super) const fn protobuf(name: &'static str, seeds: fn() -> Vec<Vec<u8>>, check: fn(&[u8]) -> Verdict) -> Target {
     // Two bytes can encode an empty message in a list, which takes hundreds of bytes in memory. Lists also double as
     // they grow.
-    Target::new(name, seeds, check).shaped(Shape::Protobuf).allowed(16 << 10, 1_024)
+    Target::new(name, seeds, check).allowed(16 << 10, 1_024)
 }
 
 /// Unknown fields are skipped and fields may come in any order, so only the re-encoded form must be stable.

@@ -16,7 +16,7 @@ use super::client::{message, protobuf};
 use crate::corpus::golden::decode_hex;
 use crate::corpus::messages::samples;
 use crate::property::{canonical, reencodes_stably, refused, require, round_trips_exactly};
-use crate::target::{Handled, Shape, Target, Verdict};
+use crate::target::{Handled, Target, Verdict};
 
 pub(super) const TARGETS: [Target; 12] = [
     protobuf("cluster/link-up", requests, link_up),
@@ -42,7 +42,7 @@ pub(super) const TARGETS: [Target; 12] = [
     ),
     Target::new("cluster/log-payload", payloads, one_payload),
     Target::new("cluster/membership", memberships, membership),
-    Target::new("cluster/handshake", handshakes, handshake_header).shaped(Shape::Text(&[])),
+    Target::new("cluster/handshake", handshakes, handshake_header).text(&[]),
 ];
 
 fn requests() -> Vec<Vec<u8>> {

@@ -4,11 +4,11 @@ use hansard_runtime::config::{Key, Kind};
 use hansard_runtime::fuzzing as runtime;
 
 use crate::property::refused;
-use crate::target::{Handled, Shape, Target, Verdict};
+use crate::target::{Handled, Target, Verdict};
 
 pub(super) const TARGETS: [Target; 2] = [
-    Target::new("config/file", files, file).shaped(Shape::Text(&WORDS)).allowed(64 << 10, 1_024),
-    Target::new("config/environment", environments, environment).shaped(Shape::Text(&WORDS)).allowed(16 << 10, 128),
+    Target::new("config/file", files, file).text(&WORDS).allowed(64 << 10, 1_024),
+    Target::new("config/environment", environments, environment).text(&WORDS).allowed(16 << 10, 128),
 ];
 
 const WORDS: [&str; 10] =

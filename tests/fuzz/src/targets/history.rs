@@ -7,12 +7,10 @@ use tempfile::TempDir;
 
 use crate::corpus::histories;
 use crate::property::{refused, require};
-use crate::target::{Handled, Shape, Target, Verdict};
+use crate::target::{Handled, Target, Verdict};
 
 pub(super) const TARGETS: [Target; 1] = [Target::new("history/files", || vec![histories::run()], history)
-    .shaped(Shape::Text(&[
-        "invoke", "ack", "refused", "unknown", "event", "missing", "entry", "erased", "end", "start",
-    ]))
+    .text(&["invoke", "ack", "refused", "unknown", "event", "missing", "entry", "erased", "end", "start"])
     // Each file has a 1 MiB buffer, and each title line starts a file.
     .allowed(32 << 20, 4_096)];
 

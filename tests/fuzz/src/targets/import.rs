@@ -5,14 +5,12 @@ use std::fs;
 use std::io::{Cursor, Write};
 use std::ops::ControlFlow;
 
-use hansard_domain::limits::{MAX_FILES, MAX_REACTION_KINDS};
 use hansard_import::{Conversation, Error, Export, Message, Omitted, Options};
-use hansard_proto::fields;
 use zip::write::SimpleFileOptions;
 use zip::{CompressionMethod, ZipWriter};
 
 use crate::property::{refused, require};
-use crate::target::{Handled, Shape, Target, Verdict};
+use crate::target::{Handled, Target, Verdict};
 
 const JSON: &[&str] = &[
     "null",
@@ -38,8 +36,8 @@ const JSON: &[&str] = &[
 
 // The base covers the table of emoji and the buffers. A JSON object takes hundreds of bytes.
 pub(super) const TARGETS: [Target; 3] = [
-    Target::new("import/slack", slack_seeds, slack).shaped(Shape::Text(JSON)).allowed(4 << 20, 256),
-    Target::new("import/mattermost", mattermost_seeds, mattermost).shaped(Shape::Text(JSON)).allowed(4 << 20, 256),
+    Target::new("import/slack", slack_seeds, slack).text(JSON).allowed(4 << 20, 256),
+    Target::new("import/mattermost", mattermost_seeds, mattermost).text(JSON).allowed(4 << 20, 256),
     Target::new("import/archive", archive_seeds, archive).allowed(4 << 20, 256),
 ];
 
@@ -120,8 +118,9 @@ fn check(name: &str, content: &[u8]) -> Verdict {
     omitted.merge(export.omitted());
     omitted.0.values().flat_map(|omission| &omission.examples).try_for_each(|example| check_printable(example))?;
     let users = export.users();
+    #[cfg(feature = "server")]
+    check_fields(&users, export.conversations(), &messages)?;
     for user in &users {
-        require(fields::name(&user.name).is_ok(), || format!("a user is named {:?}", user.name))?;
         check_printable(&format!("{} {}", user.id, user.name))?;
     }
     for (conversation, messages) in export.conversations().iter().zip(&messages) {
@@ -148,18 +147,38 @@ fn read_all(export: &mut Export, omitted: &mut Omitted) -> Result<Vec<Vec<Messag
     Ok(conversations)
 }
 
-fn check_conversation(conversation: &Conversation, messages: &[Message]) -> Result<(), String> {
-    let Conversation { name, topic, .. } = conversation;
-    require(fields::name(name).is_ok() && fields::topic(topic).is_ok(), || format!("{conversation:?} is invalid"))?;
-    check_printable(&format!("{name} {topic}"))?;
-    let mut ids = BTreeSet::new();
-    for message in messages {
+/// Applies the server's own validation.
+#[cfg(feature = "server")]
+fn check_fields(
+    users: &[hansard_import::User],
+    conversations: &[Conversation],
+    messages: &[Vec<Message>],
+) -> Result<(), String> {
+    use hansard_domain::limits::{MAX_FILES, MAX_REACTION_KINDS};
+    use hansard_proto::fields;
+
+    for user in users {
+        require(fields::name(&user.name).is_ok(), || format!("a user is named {:?}", user.name))?;
+    }
+    for conversation in conversations {
+        let is_valid = fields::name(&conversation.name).is_ok() && fields::topic(&conversation.topic).is_ok();
+        require(is_valid, || format!("{conversation:?} is invalid"))?;
+    }
+    for message in messages.iter().flatten() {
         let is_valid = (fields::text(&message.text).is_ok() || (message.text.is_empty() && !message.files.is_empty()))
             && message.files.len() <= MAX_FILES
             && message.reactions.iter().all(|reaction| fields::reaction(&reaction.emoji).is_ok())
-            && message.reactions.iter().map(|each| &each.emoji).collect::<BTreeSet<_>>().len() <= MAX_REACTION_KINDS
-            && message.thread.is_none_or(|root| root < message.id);
+            && message.reactions.iter().map(|each| &each.emoji).collect::<BTreeSet<_>>().len() <= MAX_REACTION_KINDS;
         require(is_valid, || format!("{message:?} is invalid"))?;
+    }
+    Ok(())
+}
+
+fn check_conversation(conversation: &Conversation, messages: &[Message]) -> Result<(), String> {
+    check_printable(&format!("{} {}", conversation.name, conversation.topic))?;
+    let mut ids = BTreeSet::new();
+    for message in messages {
+        require(message.thread.is_none_or(|root| root < message.id), || format!("{message:?} precedes its thread"))?;
         check_printable(&message.text.replace(['\n', '\t'], " "))?;
         let mut items = message
             .reactions

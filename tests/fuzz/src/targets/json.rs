@@ -6,13 +6,12 @@ use prost::{Message, Name};
 
 use crate::corpus::messages::samples;
 use crate::property::{reencodes_stably, refused};
-use crate::target::{Handled, Shape, Target, Verdict};
+use crate::target::{Handled, Target, Verdict};
 
 pub(super) const TARGETS: [Target; 3] = [
     text("json/frame-up", || texts("hansard.v1.ConnectRequest"), read::<v1::ConnectRequest>),
     text("json/frame-down", || texts("hansard.v1.ConnectResponse"), read::<v1::ConnectResponse>),
     Target::new("json/written", || samples("hansard.v1.ConnectResponse"), written::<v1::ConnectResponse>)
-        .shaped(Shape::Protobuf)
         .allowed(64 << 10, 4_096),
 ];
 
@@ -45,7 +44,7 @@ const WORDS: [&str; 24] = [
 ];
 
 const fn text(name: &'static str, seeds: fn() -> Vec<Vec<u8>>, check: fn(&[u8]) -> Verdict) -> Target {
-    Target::new(name, seeds, check).shaped(Shape::Text(&WORDS)).allowed(64 << 10, 4_096)
+    Target::new(name, seeds, check).text(&WORDS).allowed(64 << 10, 4_096)
 }
 
 /// The samples of a message as JSON.

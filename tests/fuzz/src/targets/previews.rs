@@ -5,7 +5,7 @@ use hansard_domain::link_preview::{LinkPreview, link_target, links};
 use hansard_webhooks::preview_of;
 
 use crate::property::require;
-use crate::target::{Handled, Shape, Target, Verdict};
+use crate::target::{Handled, Target, Verdict};
 
 const HTML: &[&str] = &[
     "<title>",
@@ -31,10 +31,8 @@ const HTML: &[&str] = &[
 ];
 const MARKUP: &[&str] = &["https://", "http://", "`", "```", "[", "](", "(", ")", "#", "@", ".", " ", "é", "”"];
 
-pub(super) const TARGETS: [Target; 2] = [
-    Target::new("preview/page", pages, page).shaped(Shape::Text(HTML)),
-    Target::new("preview/links", texts, text).shaped(Shape::Text(MARKUP)),
-];
+pub(super) const TARGETS: [Target; 2] =
+    [Target::new("preview/page", pages, page).text(HTML), Target::new("preview/links", texts, text).text(MARKUP)];
 
 fn pages() -> Vec<Vec<u8>> {
     [

@@ -13,12 +13,12 @@ use super::client::protobuf;
 use super::json::texts;
 use crate::corpus::messages::samples;
 use crate::property::{refused, require};
-use crate::target::{Handled, Shape, Target, Verdict};
+use crate::target::{Handled, Target, Verdict};
 
 pub(super) const TARGETS: [Target; 6] = [
     Target::new("router/session", sessions, |input| session(input, false)).allowed(256 << 10, 4_096),
     Target::new("router/session-json", json_sessions, |input| session(input, true))
-        .shaped(Shape::Text(&["hello", "follow", "presence", "answerAt", "call", "send"]))
+        .text(&["hello", "follow", "presence", "answerAt", "call", "send"])
         .allowed(256 << 10, 8_192),
     Target::new("router/websocket", websocket_streams, websocket),
     protobuf("router/call", calls, call).allowed(64 << 10, 1_024),

@@ -3,7 +3,7 @@
 use hansard_slack::{Options, parse};
 
 use crate::property::{refused, require};
-use crate::target::{Handled, Shape, Target, Verdict};
+use crate::target::{Handled, Target, Verdict};
 
 /// Small enough that many inputs are truncated.
 const MAX_BYTES: usize = 256;
@@ -15,8 +15,8 @@ const MARKUP: &[&str] = &[
 
 // The base covers the table of emoji, which is loaded at its first use. A JSON object takes hundreds of bytes.
 pub(super) const TARGETS: [Target; 2] = [
-    Target::new("webhook/body", bodies, body).shaped(Shape::Text(MARKUP)).allowed(2 << 20, 256),
-    Target::new("webhook/text", texts, text).shaped(Shape::Text(MARKUP)).allowed(2 << 20, 256),
+    Target::new("webhook/body", bodies, body).text(MARKUP).allowed(2 << 20, 256),
+    Target::new("webhook/text", texts, text).text(MARKUP).allowed(2 << 20, 256),
 ];
 
 fn bodies() -> Vec<Vec<u8>> {

@@ -11,7 +11,7 @@ use hansard_router::fuzzing as router;
 use hansard_runtime::fuzzing as runtime;
 
 use crate::property::{reencodes_stably, refused, require};
-use crate::target::{Handled, Shape, Target, Verdict};
+use crate::target::{Handled, Target, Verdict};
 
 pub(super) const TARGETS: [Target; 7] = [
     words("text/id", ids, id),
@@ -24,7 +24,7 @@ pub(super) const TARGETS: [Target; 7] = [
 ];
 
 const fn words(name: &'static str, seeds: fn() -> Vec<Vec<u8>>, check: fn(&[u8]) -> Verdict) -> Target {
-    Target::new(name, seeds, check).shaped(Shape::Text(&[]))
+    Target::new(name, seeds, check).text(&[])
 }
 
 /// Checks that parsing and formatting gives a stable text. Invalid UTF-8 counts as refused.

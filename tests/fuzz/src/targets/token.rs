@@ -5,11 +5,11 @@ use std::sync::LazyLock;
 use hansard_router::fuzzing::Verifier;
 
 use crate::property::{refused, require};
-use crate::target::{Handled, Shape, Target, Verdict};
+use crate::target::{Handled, Target, Verdict};
 
 pub(super) const TARGETS: [Target; 2] = [
-    Target::new("token/jwt", tokens, token).shaped(Shape::Text(&WORDS)).allowed(64 << 10, 256),
-    Target::new("token/jwks", key_sets, key_set).shaped(Shape::Text(&WORDS)).allowed(64 << 10, 1_024),
+    Target::new("token/jwt", tokens, token).text(&WORDS).allowed(64 << 10, 256),
+    Target::new("token/jwks", key_sets, key_set).text(&WORDS).allowed(64 << 10, 1_024),
 ];
 
 /// The dictionary includes the headers `{"alg":"none"}` and `{"alg":"HS256","kid":"ed"}`, and another user's claims.

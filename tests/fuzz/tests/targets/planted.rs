@@ -1,18 +1,11 @@
-//! Shows that the fuzzer can fail: it finds planted parser bugs within the number of inputs that every build tries per
-//! target.
+//! Shows that the edited inputs can fail a target: they reveal planted parser bugs.
 
-use hansard_fuzz::{Failure, Handled, Prepared, Target, Verdict};
+use hansard_fuzz::{Handled, Target, Verdict};
 
-const INPUTS: u64 = 20_000;
-const SEED: u64 = 1;
+use crate::{INPUTS, fuzz};
 
-/// Fuzzes a buggy parser and returns the failure, after checking that the shrunk input reproduces it.
-fn find_failure(read: fn(&[u8]) -> Verdict) -> Failure {
-    let prepared = Prepared::new(Target::new("planted", seeds, read));
-    let Err(found) = prepared.run(SEED, 0, |number| number == INPUTS) else { panic!("the bug was not found") };
-    assert_eq!(prepared.check(&found.input), Err(found.failure.clone()), "the input reproduces the failure");
-    assert!(found.input.len() < 64, "the input is shrunk: {:?}", found.input);
-    found.failure
+fn find_failure(read: fn(&[u8]) -> Verdict) -> String {
+    fuzz(&Target::new("planted", seeds, read), INPUTS).expect_err("the bug is found")
 }
 
 /// Valid messages for the parsers below: a u32 length, followed by that many bytes.
@@ -36,8 +29,8 @@ fn correct_parser_passes() {
         Ok(_) => Err("another form".to_owned()),
         Err(refused) => Ok(refused),
     };
-    let tally = Prepared::new(Target::new("sound", seeds, read)).run(SEED, 0, |number| number == INPUTS).unwrap();
-    assert!(tally.accepted > INPUTS / 100 && tally.accepted < tally.inputs, "{tally:?}");
+    let refused = fuzz(&Target::new("sound", seeds, read), INPUTS).unwrap();
+    assert!(refused > 0 && refused < INPUTS - INPUTS / 100, "{refused} inputs are refused");
 }
 
 #[test]
@@ -47,7 +40,7 @@ fn out_of_bounds_read_is_detected() {
         let len = u32::from_be_bytes(*len) as usize;
         Ok(if text[..len].len() == text.len() { Handled::Accepted } else { Handled::Refused })
     };
-    assert!(matches!(find_failure(panics), Failure::Panic(what) if what.contains("out of range")));
+    assert!(find_failure(panics).contains("out of range"));
 }
 
 #[test]
@@ -58,7 +51,7 @@ fn allocation_by_untrusted_length_is_detected() {
         copy.extend_from_slice(text);
         Ok(if copy.len() == copy.capacity() { Handled::Accepted } else { Handled::Refused })
     };
-    assert!(matches!(find_failure(allocates), Failure::Memory { .. }));
+    assert!(find_failure(allocates).contains("bytes at once"));
 }
 
 #[test]
@@ -72,5 +65,23 @@ fn accepting_trailing_bytes_is_detected() {
             None => Ok(Handled::Refused),
         }
     };
-    assert_eq!(find_failure(lax), Failure::Property("another form".to_owned()));
+    assert!(find_failure(lax).contains("another form"));
+}
+
+#[test]
+fn bug_behind_a_checksum_is_detected() {
+    fn sum(bytes: &[u8]) -> [u8; 8] {
+        bytes.iter().fold(7_u64, |sum, byte| sum.wrapping_mul(1_000_003) ^ u64::from(*byte)).to_be_bytes()
+    }
+    let fix = |input: &mut [u8]| {
+        if let Some((body, checksum)) = input.split_last_chunk_mut::<8>() {
+            *checksum = sum(body);
+        }
+    };
+    let read = |input: &[u8]| match input.split_last_chunk::<8>() {
+        Some((body, checksum)) if *checksum == sum(body) && body.len() > 5 => Err("a long body".to_owned()),
+        _ => Ok(Handled::Refused),
+    };
+    let target = Target::new("planted", || vec![[&b"hello"[..], &sum(b"hello")].concat()], read);
+    assert!(fuzz(&target.with_checksums(fix), INPUTS).unwrap_err().contains("a long body"));
 }
