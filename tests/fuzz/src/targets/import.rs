@@ -1,9 +1,10 @@
 //! Targets for the exports of Slack and Mattermost.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
 use std::io::{Cursor, Write};
 use std::ops::ControlFlow;
+use std::path::{Component, Path};
 
 use hansard_import::{Conversation, Error, Export, Message, Omitted, Options};
 use zip::write::SimpleFileOptions;
@@ -35,9 +36,11 @@ const JSON: &[&str] = &[
 ];
 
 // The base covers the table of emoji and the buffers. A JSON object takes hundreds of bytes.
-pub(super) const TARGETS: [Target; 3] = [
+pub(super) const TARGETS: [Target; 5] = [
     Target::new("import/slack", slack_seeds, slack).text(JSON).allowed(4 << 20, 256),
     Target::new("import/mattermost", mattermost_seeds, mattermost).text(JSON).allowed(4 << 20, 256),
+    Target::new("import/files", file_seeds, files).text(JSON).allowed(4 << 20, 256),
+    Target::new("import/directory", slack_seeds, directory).text(JSON).allowed(4 << 20, 256),
     Target::new("import/archive", archive_seeds, archive).allowed(4 << 20, 256),
 ];
 
@@ -49,6 +52,27 @@ const DAY: &str = r#"[{"ts":"1700000000.000100","user":"U1","text":"*A* <https:/
     "attachments":[{"title":"The build has failed"}]},
     {"subtype":"message_changed","ts":"1700000002.000100","original_ts":"1700000000.000100","text":"Later text"},
     {"subtype":"message_deleted","deleted_ts":"1700000003.000100"}]"#;
+/// Pins, edits, blocks and the forms of old exports.
+const RARE_CHANNELS: &str = r#"[{"id":"C1","name":"a","created":"1600000000","creator":"U1","is_archived":true,
+    "purpose":{"value":"b","creator":"U2","last_set":1},"pins":[{"id":"1700000000.1","user":"U1","created":2}]}]"#;
+const RARE_DAY: &str = r#"[{"ts":"1700000000.1","user":"U3","user_profile":{"display_name":"c"},"edited":{"ts":"2"},
+    "blocks":[{"type":"section","text":{"type":"mrkdwn","text":"d"}}],"pinned_to":["C1"],"pinned_info":{"user":"U1"}},
+    {"ts":"1700000001","subtype":"file_comment","comment":{"user":"U1","comment":"e"},
+    "file":{"id":"F1","title":"f","size":3,"url_private":"https://files.slack.com/f?t=xoxe-1"}},
+    {"ts":"1700000002","subtype":"message_changed","message":{"ts":"1700000000.1","user":"U3","text":"g"}},
+    {"ts":"1700000003","user":"U1","files":[{"mode":"external","external_url":"https://a.example"},null]},
+    {"ts":"1700000004","subtype":"tombstone"}]"#;
+const RARE_LINES: [&str; 6] = [
+    r#"{"type":"team","team":{"name":"t","display_name":"T","allow_open_invite":true}}"#,
+    r#"{"type":"bot","bot":{"username":"builds","display_name":"Builds","delete_at":1}}"#,
+    r#"{"type":"emoji","emoji":{"name":"party"}}"#,
+    r#"{"type":"role"}"#,
+    r#"{"type":"direct_channel","direct_channel":{"participants":[{"username":"mia"},{"username":"tom"}]}}"#,
+    concat!(
+        r#"{"type":"post","post":{"team":"t","channel":"a","user":"builds","create_at":1700000002000,"edit_at":1,"#,
+        r#""is_pinned":true,"flagged_by":["mia"],"props":{"override_username":"b","attachments":[{"text":"c"}]}}}"#
+    ),
+];
 const LINES: [&str; 5] = [
     r#"{"type":"version","version":1}"#,
     r#"{"type":"channel","channel":{"team":"t","name":"a","display_name":"All of us","type":"O","header":"Plans"}}"#,
@@ -65,11 +89,26 @@ const LINES: [&str; 5] = [
 
 /// A Slack input is the users, the channels and one day, separated by zero bytes.
 fn slack_seeds() -> Vec<Vec<u8>> {
-    vec![[USERS, CHANNELS, DAY].join("\0").into()]
+    [[USERS, CHANNELS, DAY], [USERS, RARE_CHANNELS, RARE_DAY]].map(|files| files.join("\0").into()).to_vec()
 }
 
 fn mattermost_seeds() -> Vec<Vec<u8>> {
-    vec![LINES.join("\n").into()]
+    vec![LINES.join("\n").into(), [&LINES[..], &RARE_LINES].concat().join("\n").into()]
+}
+
+/// An input is the alternating names and contents of an archive's files, separated by zero bytes.
+fn file_seeds() -> Vec<Vec<u8>> {
+    let grid = [
+        ["org_users.json", USERS],
+        ["dms.json", r#"[{"id":"D1","members":["U1","U2"]}]"#],
+        ["D1/2023-11-14.json", r#"[{"ts":"1700000000.1","user":"U2","text":"a"}]"#],
+        ["teams/t/groups.json", CHANNELS],
+        ["teams/t/a/2023-11-14.json", DAY],
+        ["__uploads/F1/d.txt", "content"],
+    ];
+    let lines = LINES.join("\n");
+    let mattermost = [["export/import.jsonl", &lines], ["export/data/c/d.txt", "content"]];
+    vec![grid.concat().join("\0").into(), mattermost.concat().join("\0").into()]
 }
 
 fn archive_seeds() -> Vec<Vec<u8>> {
@@ -87,10 +126,32 @@ fn zip<'a>(files: impl IntoIterator<Item = (&'a str, &'a [u8])>, method: Compres
     writer.finish().expect("memory is writable").into_inner()
 }
 
+fn slack_files(input: &[u8]) -> impl Iterator<Item = (&str, &[u8])> {
+    ["users.json", "channels.json", "a/2023-11-14.json"].into_iter().zip(input.splitn(3, |byte| *byte == 0))
+}
+
 fn slack(input: &[u8]) -> Verdict {
-    let files =
-        ["users.json", "channels.json", "a/2023-11-14.json"].into_iter().zip(input.splitn(3, |byte| *byte == 0));
+    check("export.zip", &zip(slack_files(input), CompressionMethod::Stored))
+}
+
+/// The archive is written here, so that its checksums and offsets are valid for any names.
+fn files(input: &[u8]) -> Verdict {
+    let parts: Vec<_> = input.split(|byte| *byte == 0).collect();
+    let files: BTreeMap<_, _> =
+        parts.as_chunks().0.iter().filter_map(|[name, content]| Some((str::from_utf8(name).ok()?, *content))).collect();
+    if files.keys().any(|name| name.len() > usize::from(u16::MAX)) {
+        return Ok(Handled::Refused);
+    }
     check("export.zip", &zip(files, CompressionMethod::Stored))
+}
+
+fn directory(input: &[u8]) -> Verdict {
+    let directory = tempfile::tempdir().expect("a directory");
+    fs::create_dir(directory.path().join("a")).expect("a directory");
+    for (name, content) in slack_files(input) {
+        fs::write(directory.path().join(name), content).expect("a file");
+    }
+    check_export(directory.path(), input)
 }
 
 fn mattermost(input: &[u8]) -> Verdict {
@@ -101,20 +162,30 @@ fn archive(input: &[u8]) -> Verdict {
     check("export.zip", input)
 }
 
-/// An error is safe to print. Otherwise, the server would accept all that is read, and no token is left.
 fn check(name: &str, content: &[u8]) -> Verdict {
     let directory = tempfile::tempdir().map_err(|error| error.to_string())?;
     let path = directory.path().join(name);
     fs::write(&path, content).map_err(|error| error.to_string())?;
+    check_export(&path, content)
+}
+
+/// An error is safe to print. Otherwise, the server would accept all that is read, and no token is left.
+fn check_export(path: &Path, content: &[u8]) -> Verdict {
     let mut omitted = Omitted::default();
-    let read = Export::open(&path, &Options::default()).and_then(|mut export| {
+    let read = Export::open(path, &Options::default()).and_then(|mut export| {
         let messages = read_all(&mut export, &mut omitted)?;
-        Ok((export, messages))
+        let mut downloads = Vec::new();
+        export.downloads(&mut |download| downloads.push(download.path))?;
+        Ok((export, messages, downloads))
     });
-    let (export, messages) = match read {
+    let (export, messages, downloads) = match read {
         Ok(read) => read,
         Err(error) => return check_printable(&error.to_string()).and_then(|()| refused(content, &error)),
     };
+    for path in downloads {
+        let is_inside = path.components().all(|part| matches!(part, Component::Normal(_)));
+        require(is_inside, || format!("{path:?} is outside the directory for downloads"))?;
+    }
     omitted.merge(export.omitted());
     omitted.0.values().flat_map(|omission| &omission.examples).try_for_each(|example| check_printable(example))?;
     let users = export.users();

@@ -38,9 +38,14 @@ fn pages() -> Vec<Vec<u8>> {
     [
         "<!-- a --><script>b</script><title>c &amp; &#233;</title><meta name=description content='d'>",
         r#"<meta property="og:title" content="a"/><meta property="og:site_name" content="b"><svg></svg>"#,
+        "<!DOCTYPE html><?a b?><![CDATA[c]]><title>&Scaron; &not &#xD800;&#0;</title><noscript><p></noscript>",
     ]
     .map(Into::into)
-    .to_vec()
+    .into_iter()
+    .chain([b"<meta charset=iso-8859-1><title>K\xf6ln &euro;</title>".to_vec()])
+    // Each byte of this value is a syntax error, which must cost no memory.
+    .chain([format!("<a b={}>", "=".repeat(1_000)).into()])
+    .collect()
 }
 
 fn texts() -> Vec<Vec<u8>> {

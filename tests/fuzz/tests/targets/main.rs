@@ -16,7 +16,7 @@ use crate::edits::{Input, edited};
 const INPUTS: u32 = 30_000;
 
 /// The targets whose checks are expensive, with their smaller numbers of inputs.
-const COSTLY: [(&str, u32); 10] = [
+const COSTLY: [(&str, u32); 16] = [
     ("token/jwt", 4_000),
     ("storage/log-segment", 2_000),
     ("history/files", 300),
@@ -24,6 +24,12 @@ const COSTLY: [(&str, u32); 10] = [
     ("files/containers", 2_000),
     ("webhook/body", 10_000),
     ("webhook/text", 10_000),
+    ("webhook/slack", 5_000),
+    ("webhook/mattermost", 5_000),
+    ("webhook/alertmanager", 5_000),
+    ("webhook/github", 5_000),
+    ("import/files", 2_000),
+    ("import/directory", 1_000),
     ("import/slack", 2_000),
     ("import/mattermost", 2_000),
     ("import/archive", 2_000),
