@@ -46,7 +46,8 @@ for name in "${names[@]}"; do
             $2 == "DONE" { print name ": " substr($1, 2) " inputs, coverage grew from " first " to " $4 " edges" }' "$files/log"
     else
         status=1
-        grep -v '^#' "$files/log" | tail -n 30 | cut -c 1-500
+        echo "$name: the log is in $files/log"
+        sed -n '/panicked at/{N;p;}; /ERROR/p' "$files/log" | cut -c 1-500
         input=$(sed -n 's/.*Test unit written to //p' "$files/log" | tail -n 1)
         echo "FAILED: make fuzz TARGET=$name${input:+ INPUT=$input}${LIGHT:+ LIGHT=1}"
     fi
