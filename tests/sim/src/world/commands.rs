@@ -56,7 +56,7 @@ impl Command {
             11 => Self::RebalanceShard(shard),
             12..17 => {
                 let count = rng.random_range(0..=3);
-                let confined = sites.into_iter().choose_multiple(rng, count);
+                let confined = sites.into_iter().sample(rng, count);
                 Self::AddShards(office.filter(|_| rng.random_ratio(1, 3)).unwrap_or_default(), confined)
             }
             17 => Self::CancelShards,
