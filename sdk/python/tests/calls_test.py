@@ -1,5 +1,6 @@
 import asyncio
 import inspect
+import re
 from collections.abc import Awaitable, Callable
 from pathlib import Path
 
@@ -13,9 +14,18 @@ from hansard._calls import MAX_CALLS_IN_FLIGHT
 SENT = v1.SendMessageResponse(commit=v1.Commit(room=ROOM, seq=7, provisional=True))
 
 
+def unary_methods() -> set[str]:
+    """Returns the paths of the unary methods in the .proto files, which the server's table must list."""
+    text = "".join(file.read_text() for file in (Path(__file__).parents[3] / "proto/proto/hansard/v1").glob("*.proto"))
+    return {
+        f"hansard.v1.{service}/{method}"
+        for service, body in re.findall(r"^service (\w+) \{(.*?)^\}", text, re.MULTILINE | re.DOTALL)
+        for method in re.findall(r"^ +rpc (\w+)\((?!stream )", body, re.MULTILINE)
+    }
+
+
 class CallsTest(RouterTest):
     async def test_every_method_of_the_servers_table_is_callable(self) -> None:
-        table = (Path(__file__).parents[3] / "proto/src/gen/unary.rs").read_text()
         client, peer = await self.connect()
         paths = set()
         for name, method in inspect.getmembers(client.api, inspect.ismethod):
@@ -24,9 +34,8 @@ class CallsTest(RouterTest):
                 call = (await peer.receive()).call
                 await peer.reply(call.id, v1.Ping())
                 self.assertEqual(f"{call.method.partition('/')[2]}Response", type(await calling).__name__)
-                self.assertIn(f'"{call.method}"', table)
                 paths.add(call.method)
-        self.assertEqual(len(paths), table.count("const PATH"))
+        self.assertEqual(paths, unary_methods())
 
     async def test_temporary_failures_are_retried_with_the_same_request(self) -> None:
         client, peer = await self.connect()
