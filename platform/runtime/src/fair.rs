@@ -123,6 +123,11 @@ impl<K: Clone + Eq + Hash, T> FairQueue<K, T> {
         self.len == 0
     }
 
+    /// Returns the number of holders that wait for a turn. Items in the first batch do not count.
+    pub fn holders(&self) -> usize {
+        self.turns.len()
+    }
+
     /// Evicts the newest item of a holder that has more than an equal share of the capacity. The holder `newest` is
     /// preferred, if it qualifies.
     fn evict(&mut self, newest: &K) -> Option<T> {

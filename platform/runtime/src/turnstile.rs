@@ -20,8 +20,16 @@ impl Turnstile {
     /// Creates a turnstile at which up to `capacity` tasks can wait. It runs in its own task until the last clone is
     /// dropped.
     pub fn new(capacity: usize) -> Self {
+        Self::gated(capacity, || async {})
+    }
+
+    /// Like [`Turnstile::new`], but each round first waits for the future that `gate` returns.
+    pub fn gated<F>(capacity: usize, gate: impl FnMut() -> F + Send + 'static) -> Self
+    where
+        F: Future<Output = ()> + Send + 'static,
+    {
         let (queue, waiting) = mpsc::channel(capacity);
-        tokio::spawn(turn(waiting));
+        tokio::spawn(turn(waiting, gate));
         Self { queue }
     }
 
@@ -32,9 +40,12 @@ impl Turnstile {
     }
 }
 
-async fn turn(mut waiting: mpsc::Receiver<oneshot::Sender<()>>) {
+async fn turn<F: Future<Output = ()>>(mut waiting: mpsc::Receiver<oneshot::Sender<()>>, mut gate: impl FnMut() -> F) {
     let mut round = Vec::with_capacity(PER_ROUND);
     while waiting.recv_many(&mut round, PER_ROUND).await > 0 {
+        if !round.iter().all(oneshot::Sender::is_closed) {
+            gate().await;
+        }
         for call in round.drain(..) {
             // The caller may have stopped waiting.
             let _ = call.send(());
