@@ -117,12 +117,27 @@ pub const PRESENCE_CHANGE_BYTES: u32 = 64 << 10;
 pub const LINK_QUEUE: usize = 8_192;
 /// Pending calls per link, including those not sent yet.
 pub const LINK_CALLS: usize = 65_536;
-/// Calls in flight per node: seven eighths of the number at which the node stops reading from a router.
+/// Calls in flight per node, not counting reads and sign-in lookups: seven eighths of the number at which the node stops
+/// reading from a router.
 pub const WINDOW_CALLS: usize = 7_168;
-/// Calls in flight per shard: seven eighths of the number at which the node refuses more.
+/// [`WINDOW_CALLS`] per shard: seven eighths of the number at which the node refuses more.
 pub const WINDOW_CALLS_PER_SHARD: usize = 3_584;
-/// Bytes of calls per shard that may wait for capacity at the node. Beyond this, users with more than an equal share
-/// are refused.
+/// The range of the limit on reads in flight per node. The minimum applies while the node or the router is busy. The
+/// maximum allows 10,000 reads a second at a round-trip time of 200 ms.
+pub const WINDOW_READS: (usize, usize) = (32, 2_048);
+/// The reads in flight that a shard may always have, even if stalled shards fill the window, and the most that it may
+/// have. A node refuses more paged reads than that.
+pub const WINDOW_READS_PER_SHARD: (usize, usize) = (2, 256);
+/// Lookups of users and credentials in flight per shard. They are cheap, and first sign-ins share commits.
+pub const WINDOW_LOOKUPS_PER_SHARD: usize = 256;
+/// A shard has a backlog while more users than this wait for its read window.
+pub const BACKLOG_READERS: usize = 32;
+/// A shard counts as stalled if it has served none of its reads for this long.
+pub const SHARD_STALLED_AFTER: Duration = Duration::from_secs(1);
+/// A held call is not sent if less than this remains until its deadline, since its response would come too late.
+pub const HELD_MIN_TIME_LEFT: Duration = Duration::from_millis(100);
+/// Bytes of calls per shard and class that may wait for capacity at the node. Beyond this, users with more than an
+/// equal share are refused.
 pub const HELD_BYTES: usize = 4 << 20;
 /// The minimum weight of a held call in bytes, which accounts for its bookkeeping.
 pub const HELD_MIN_BYTES: usize = 1 << 10;

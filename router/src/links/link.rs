@@ -72,6 +72,7 @@ async fn run_link(edge: &Edge, revocations: &RevocationRequests, address: &str) 
         error = read(&conn, stream, edge, revocations) => error,
         () = write(&conn, edge, revocations) => unreachable!("it never returns"),
         () = conn.measure_round_trips() => unreachable!("it never returns"),
+        () = conn.regulate_reads() => unreachable!("it never returns"),
     };
     tracing::info!(%address, node = conn.id.node, %error, "disconnected from node");
     Ok(error)

@@ -15,7 +15,7 @@ use hansard_proto::hot::ProposeCall;
 use hansard_proto::methods::{BATCHED_READS, PUBLIC_READS};
 use hansard_proto::{convert, status};
 use prost::Message;
-use tokio::sync::oneshot;
+use tokio::sync::{Notify, oneshot};
 use tokio::time::Instant;
 use tonic::Code;
 
@@ -23,10 +23,12 @@ use super::batch::{Batches, Item};
 use super::caller::{Caller, ResponseBatch};
 use super::marks::{self, Marks};
 use super::near::RoundTrip;
+use super::read_limit::PING_PAUSE;
 use super::waiting::{Waiting, WaitingCalls};
-use super::window::{QueuedCall, Window};
+use super::window::{Class, HeldCall, QueuedCall, Window};
 use crate::conn_id::ConnId;
 use crate::inbox::{CallResult, Lost};
+use crate::limits::HELD_MIN_TIME_LEFT;
 use crate::reason;
 use crate::requests::proposal::Committed;
 
@@ -44,6 +46,8 @@ pub struct Conn {
     protocol: u32,
     outgoing: Arc<Outgoing>,
     pub(super) round_trip: RoundTrip,
+    /// Notified when a read has to wait for the window.
+    read_held: Notify,
 }
 
 /// The state that the connection shares with its writer.
@@ -60,7 +64,7 @@ struct State {
 
 impl Conn {
     pub(super) fn new(id: ConnId, protocol: u32, outgoing: Arc<Outgoing>) -> Self {
-        Self { id, protocol, outgoing, round_trip: RoundTrip::default() }
+        Self { id, protocol, outgoing, round_trip: RoundTrip::default(), read_held: Notify::new() }
     }
 
     /// Sends a call and waits for its response until `deadline`, or a little longer: see [`Conn::expire`]. Dropping the
@@ -81,7 +85,7 @@ impl Conn {
         }
         let (caller, receiver) = oneshot::channel();
         let waiting = Waiting { shard, deadline, caller: Caller::Call(caller), lane: None };
-        let id = self.put(waiting, |id| Item::Call(Box::new(NodeCall { id, ..call })))?;
+        let id = self.put(Class::of(&call), waiting, |id| Item::Call(Box::new(NodeCall { id, ..call })))?;
         self.kick();
         let forget = ForgetOnDrop { conn: self, id };
         let (response, reported) = receiver.await.unwrap_or((Err(Lost::Unknown), Marks::default()));
@@ -105,18 +109,21 @@ impl Conn {
     /// id.
     pub(super) fn propose(&self, call: ProposeCall<'_>, deadline: Instant, caller: Caller) -> Result<u64, Lost> {
         let waiting = Waiting { shard: call.shard, deadline, caller, lane: None };
-        self.put(waiting, |id| Item::Propose(ProposeCall { id, ..call }))
+        self.put(Class::General, waiting, |id| Item::Propose(ProposeCall { id, ..call }))
     }
 
-    fn put<'a>(&self, mut waiting: Waiting, item: impl FnOnce(u64) -> Item<'a>) -> Result<u64, Lost> {
+    fn put<'a>(&self, class: Class, mut waiting: Waiting, item: impl FnOnce(u64) -> Item<'a>) -> Result<u64, Lost> {
         let mut state = self.outgoing.lock();
         if state.closed {
             return Err(Lost::Down);
         }
-        let lane = state.window.lane(waiting.shard);
+        let lane = state.window.lane(waiting.shard, class);
         if !state.window.enter(lane) {
             let (id, refused) = state.hold(lane, waiting, item)?;
             drop(state);
+            if class == Class::Read {
+                self.read_held.notify_one();
+            }
             return if fail_evicted(refused, Lost::Full, id) { Err(Lost::Full) } else { Ok(id) };
         }
         waiting.lane = Some(lane);
@@ -173,6 +180,9 @@ impl Conn {
             if let Some(outcome) = outcome
                 && let Some(waiting) = state.remove(id)
             {
+                if let Some(lane) = waiting.lane.filter(|_| !matches!(outcome, Outcome::Status(_))) {
+                    state.window.record_progress(lane);
+                }
                 let provisional =
                     provisional || matches!(&outcome, Outcome::Proposed(proposed) if proposed.provisional);
                 responses.deliver(waiting.caller, Ok(outcome), Marks { provisional, unrecorded });
@@ -208,10 +218,15 @@ impl Conn {
         responses.wake_sessions();
     }
 
-    /// Removes a call whose caller has stopped waiting.
+    /// Removes a call whose caller has stopped waiting. A read that was sent keeps its place in the window until it
+    /// ends, because the node is still working on it.
     pub fn forget(&self, id: u64) {
         let writer = {
             let mut state = self.outgoing.lock();
+            let lane = state.waiting.get_mut(id).and_then(|call| call.lane);
+            if lane.is_some_and(|lane| state.window.class(lane) == Class::Read) {
+                return;
+            }
             state.remove(id);
             state.release_held()
         };
@@ -226,6 +241,31 @@ impl Conn {
 
     pub(super) fn in_flight(&self) -> usize {
         self.outgoing.lock().waiting.len()
+    }
+
+    pub(super) fn has_read_backlog(&self, now: Instant) -> bool {
+        self.outgoing.lock().window.has_read_backlog(now)
+    }
+
+    /// Pings the node and adjusts the limit on reads, for as long as reads press against it. Never returns.
+    pub async fn regulate_reads(&self) {
+        loop {
+            self.read_held.notified().await;
+            while !self.adjust_read_limit(self.ping().await) {
+                tokio::time::sleep(PING_PAUSE).await;
+            }
+        }
+    }
+
+    /// Returns whether the limit has settled.
+    fn adjust_read_limit(&self, round_trip: Option<Duration>) -> bool {
+        let mut state = self.outgoing.lock();
+        let in_flight = state.window.reads_in_flight();
+        state.window.read_limit.adjust(round_trip, in_flight, Instant::now());
+        let (is_settled, writer) = (state.window.read_limit.is_settled(in_flight), state.release_held());
+        drop(state);
+        wake(writer);
+        is_settled
     }
 }
 
@@ -247,9 +287,15 @@ impl State {
         item: impl FnOnce(u64) -> Item<'a>,
     ) -> Result<(u64, Vec<(u64, Waiting)>), Lost> {
         let id = self.waiting.add(waiting).ok_or(Lost::Full)?;
-        let (item, mut call) = (item(id), BytesMut::new());
+        let item = item(id);
         let person = item.person();
-        item.encode(&mut call);
+        let call = if let Item::Call(call) = item {
+            HeldCall::Other(call)
+        } else {
+            let mut encoded = BytesMut::new();
+            item.encode(&mut encoded);
+            HeldCall::Proposal(encoded)
+        };
         let evicted = self.window.hold(lane, person, QueuedCall { id, call });
         Ok((id, evicted.into_iter().filter_map(|held| Some((held.id, self.waiting.remove(held.id)?))).collect()))
     }
@@ -258,15 +304,25 @@ impl State {
     fn release_held(&mut self) -> Option<Waker> {
         let mut any = false;
         while let Some((lane, held)) = self.window.next() {
-            match self.waiting.get_mut(held.id) {
-                Some(waiting) => {
-                    waiting.lane = Some(lane);
-                    self.batches.put_held(&held.call);
-                    any = true;
+            let now = Instant::now();
+            // Skip a call whose caller has stopped waiting, or that is about to expire.
+            let Some(waiting) = self.waiting.get_mut(held.id).filter(|call| now + HELD_MIN_TIME_LEFT <= call.deadline)
+            else {
+                self.window.done(lane);
+                continue;
+            };
+            waiting.lane = Some(lane);
+            let encoded = match held.call {
+                HeldCall::Proposal(encoded) => encoded,
+                HeldCall::Other(mut call) => {
+                    call.deadline_ms = u32::try_from((waiting.deadline - now).as_millis()).unwrap_or(u32::MAX);
+                    let mut encoded = BytesMut::new();
+                    Item::Call(call).encode(&mut encoded);
+                    encoded
                 }
-                // The caller has stopped waiting.
-                None => self.window.done(lane),
-            }
+            };
+            self.batches.put_held(&encoded);
+            any = true;
         }
         if any { self.batches.writer.take() } else { None }
     }
@@ -391,7 +447,10 @@ mod tests {
         let call = || {
             let caller = Caller::Call(oneshot::channel().0);
             let waiting = Waiting { shard: ShardId::META, deadline: Instant::now(), caller, lane: None };
-            assert!(conn.put(waiting, |id| Item::Call(Box::new(NodeCall { id, ..NodeCall::default() }))).is_ok());
+            assert!(
+                conn.put(Class::General, waiting, |id| Item::Call(Box::new(NodeCall { id, ..NodeCall::default() })))
+                    .is_ok()
+            );
         };
         assert_eq!([written_calls(), written_calls()], [Some(0), None], "only the hello");
         call();

@@ -9,7 +9,10 @@ mod growth;
 mod link;
 pub mod marks;
 mod near;
+#[cfg(test)]
+mod overload_tests;
 mod pages;
+mod read_limit;
 mod shards;
 mod waiting;
 mod window;
@@ -156,6 +159,12 @@ impl Upstream {
     pub fn load(&self) -> (usize, usize) {
         let conns = self.conns();
         (conns.len(), conns.iter().map(|conn| conn.in_flight()).sum())
+    }
+
+    /// Returns whether many users' reads are waiting for a shard that is not stalled.
+    pub fn has_read_backlog(&self) -> bool {
+        let now = Instant::now();
+        self.conns().iter().any(|conn| conn.has_read_backlog(now))
     }
 
     /// Returns whether the home office of the target's shard is another office, and none of its nodes is linked.

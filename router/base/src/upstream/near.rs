@@ -46,22 +46,22 @@ impl RoundTrip {
 }
 
 impl Conn {
-    /// Measures the round-trip time whenever it is requested. Never returns. A node that does not support pings refuses
-    /// them just as fast.
+    /// Returns the time that the node takes to respond to a ping, or `None` if it does not respond. A node that does
+    /// not support pings refuses them just as fast.
+    pub(super) async fn ping(&self) -> Option<Duration> {
+        let ping =
+            NodeCall { shard: bytes(ShardId::META), call: Some(Call::Ping(Done::default())), ..NodeCall::default() };
+        let sent = Instant::now();
+        self.call(ShardId::META, ping, sent + NEAR_TIMEOUT).await.ok().map(|_| sent.elapsed())
+    }
+
+    /// Measures the round-trip time whenever it is requested. Never returns.
     pub async fn measure_round_trips(&self) {
         loop {
             self.round_trip.wanted.notified().await;
             let mut quickest = NEAR_TIMEOUT;
             for _ in 0..PINGS {
-                let ping = NodeCall {
-                    shard: bytes(ShardId::META),
-                    call: Some(Call::Ping(Done::default())),
-                    ..NodeCall::default()
-                };
-                let sent = Instant::now();
-                if self.call(ShardId::META, ping, sent + NEAR_TIMEOUT).await.is_ok() {
-                    quickest = quickest.min(sent.elapsed());
-                }
+                quickest = quickest.min(self.ping().await.unwrap_or(NEAR_TIMEOUT));
             }
             *self.round_trip.measured.lock().unwrap_or_else(PoisonError::into_inner) = Some(quickest);
             tokio::time::sleep(MEASURE_INTERVAL).await;
