@@ -315,7 +315,8 @@ impl State {
             bytes += reply.encoded_len();
             response.replies.push(reply);
         }
-        self.take_feeds(&mut response, bytes);
+        // Deliveries have space in every response, so that they do not wait until all queued pages are sent.
+        self.take_feeds(&mut response, bytes.min(RESPONSE_BYTES / 2));
         let empty = response.directory.is_none()
             && response.committed.is_none()
             && response.replies.is_empty()
@@ -418,6 +419,17 @@ mod tests {
         outbox.close();
         assert!(!outbox.space().await);
         assert!(outbox.next().await.is_none());
+    }
+
+    // Promise clients-are-isolated.
+    #[tokio::test]
+    async fn entry_does_not_wait_for_queued_pages() {
+        let outbox = Outbox::default();
+        let page = Some(Outcome::Response(vec![0; RESPONSE_BYTES].into()));
+        (0..3).for_each(|id| outbox.reply(NodeReply { id, outcome: page.clone(), ..NodeReply::default() }, None));
+        outbox.entries(room(1), vec![entry(1, 1)]).unwrap();
+        let response = outbox.next().await.unwrap();
+        assert_eq!((response.replies.len(), response.feeds.len()), (1, 1));
     }
 
     #[test]
