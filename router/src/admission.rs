@@ -20,12 +20,15 @@ use tonic::Code;
 use tracing::Span;
 
 use crate::hellos::HelloQueue;
+use crate::read_turns::ReadTurns;
 
 /// Authenticates callers and limits their calls in flight. A call over a limit is refused immediately.
 pub(crate) struct AdmissionControl {
     identity: Arc<Identity>,
     /// Sessions that wait for their tokens to be verified.
     hellos: HelloQueue,
+    /// Sessions that wait to make their first read.
+    pub(crate) read_turns: ReadTurns,
     calls: Arc<Semaphore>,
     per_person: Shares<PersonId>,
     /// Limits how many collection archives are being built or sent at once.
@@ -35,7 +38,9 @@ pub(crate) struct AdmissionControl {
 impl AdmissionControl {
     pub(crate) fn new(identity: Arc<Identity>) -> Self {
         let [calls, archives] = [UNARY_CALLS, ARCHIVES].map(|limit| Arc::new(Semaphore::new(limit)));
-        Self { identity, hellos: HelloQueue::new(), calls, per_person: Shares::new(UNARY_CALLS_PER_PERSON), archives }
+        let upstream = identity.upstream.clone();
+        let (hellos, read_turns) = (HelloQueue::new(), ReadTurns::new(move || upstream.has_read_backlog()));
+        Self { identity, hellos, read_turns, calls, per_person: Shares::new(UNARY_CALLS_PER_PERSON), archives }
     }
 
     /// Authenticates a session's `hello`, after waiting for its turn.

@@ -32,6 +32,7 @@ mod logo;
 mod notice;
 mod presence;
 mod profile_changes;
+mod read_turns;
 mod room_sync;
 mod run;
 mod unary;

@@ -117,8 +117,8 @@ pub const PRESENCE_CHANGE_BYTES: u32 = 64 << 10;
 pub const LINK_QUEUE: usize = 8_192;
 /// Pending calls per link, including those not sent yet.
 pub const LINK_CALLS: usize = 65_536;
-/// Calls in flight per node, not counting reads and sign-in lookups: seven eighths of the number at which the node stops
-/// reading from a router.
+/// Calls in flight per node, not counting reads and sign-in lookups: seven eighths of the number at which the node
+/// stops reading from a router.
 pub const WINDOW_CALLS: usize = 7_168;
 /// [`WINDOW_CALLS`] per shard: seven eighths of the number at which the node refuses more.
 pub const WINDOW_CALLS_PER_SHARD: usize = 3_584;

@@ -18,6 +18,7 @@ use hansard_proto::v1::{Pong, Welcome};
 use hansard_router_base::directory::{NoticeStanding, Target};
 use hansard_router_base::inbox::{Inbox, ProposalOutcome};
 use hansard_router_base::limits::{FIRST_PAGE_BYTES, FIRST_PAGE_ENTRIES, PAGE_BYTES, PAGE_ENTRIES};
+use hansard_router_base::metrics::Metrics;
 use hansard_router_base::own_update::OwnUpdate;
 use hansard_router_base::pace::Pace;
 use hansard_router_base::principal::Principal;
@@ -37,6 +38,7 @@ use super::calls::Calls;
 use super::flights::{Flight, Flights};
 use super::{Connection, Outbound};
 use crate::edge::Edge;
+use crate::read_turns::{self, QueuePosition};
 use crate::{notice, unary};
 
 /// Whether the proposal was a read mark, and the result of committing it.
@@ -48,6 +50,16 @@ enum Done {
     /// The reply to a call, with the bytes that were reserved for it.
     Reply(u64, usize, Result<(prost_types::Any, bool), Status>),
     Page(PageRequest, Result<Page, Status>),
+    /// The wait for the session's turn to read has ended. Holds its place in the queue if the wait timed out.
+    ReadTurn(Option<QueuePosition>),
+}
+
+/// A session's progress through [`read_turns`].
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum ReadTurn {
+    NotRequested,
+    Waiting,
+    Granted,
 }
 
 /// A session's pending asynchronous work.
@@ -58,6 +70,8 @@ struct Work {
     unpolled: bool,
     flights: Flights,
     calls: Calls,
+    /// The reads that wait for the session's turn. The session's limits on calls and pages bound their number.
+    deferred: Vec<Effect>,
     /// Node links that have newly queued proposals, and whose writers have not been woken yet.
     queued: Vec<Arc<Conn>>,
 }
@@ -73,12 +87,21 @@ pub(super) struct Performer {
     pace: Option<Arc<Mutex<Pace>>>,
     /// Reading from the client is paused until this time, because the user has exceeded their write rate.
     pub(super) paused: Option<Instant>,
+    read_turn: ReadTurn,
 }
 
 impl Performer {
     pub(super) fn new(connection: Arc<Connection>) -> Self {
         let inbox = Arc::new(Inbox::new(connection.edge.sessions.next_number()));
-        Self { connection, inbox, work: None, principal: None, pace: None, paused: None }
+        Self {
+            connection,
+            inbox,
+            work: None,
+            principal: None,
+            pace: None,
+            paused: None,
+            read_turn: ReadTurn::NotRequested,
+        }
     }
 
     /// Performs all effects. If the session ended, returns its `End`, which is always the last effect.
@@ -117,6 +140,7 @@ impl Performer {
     fn perform_all(&mut self, effects: &mut Vec<Effect>, out: &mut Outbound) -> Option<End> {
         for effect in effects.drain(..) {
             match effect {
+                effect if self.read_turn != ReadTurn::Granted && is_read(&effect) => self.defer(effect),
                 Effect::Send(mut frame) => {
                     if let Frame::Welcome(Welcome { alone, feature_level, .. })
                     | Frame::Pong(Pong { alone, feature_level, .. }) = &mut *frame
@@ -170,6 +194,40 @@ impl Performer {
                 session.on_reply(id, result, effects);
             }
             Done::Page(request, result) => session.on_page(Instant::now(), request, result, effects),
+            Done::ReadTurn(None) => {
+                self.read_turn = ReadTurn::Granted;
+                effects.extend(std::mem::take(&mut self.work().deferred));
+            }
+            Done::ReadTurn(Some(place)) => {
+                self.refuse_deferred_calls(session, effects);
+                self.wait_for_turn(place);
+            }
+        }
+    }
+
+    /// Holds a read back until the session has had its turn.
+    fn defer(&mut self, read: Effect) {
+        self.work().deferred.push(read);
+        if self.read_turn == ReadTurn::NotRequested {
+            self.wait_for_turn(self.connection.edge.admission.read_turns.join());
+        }
+    }
+
+    fn wait_for_turn(&mut self, place: QueuePosition) {
+        self.read_turn = ReadTurn::Waiting;
+        self.start(async move { Done::ReadTurn(place.wait().await) });
+    }
+
+    /// Refuses the calls that wait for the session's turn. Follows have no deadline, so their pages keep waiting.
+    fn refuse_deferred_calls(&mut self, session: &mut Session, effects: &mut Vec<Effect>) {
+        for read in std::mem::take(&mut self.work().deferred) {
+            if let Effect::Call(call) = read {
+                let refusal = read_turns::overloaded();
+                Metrics::count(&self.connection.edge.metrics.refusals, &refusal);
+                session.on_reply(call.id, Err(refusal), effects);
+            } else {
+                self.work().deferred.push(read);
+            }
         }
     }
 
@@ -287,6 +345,13 @@ impl Performer {
         let edge = self.connection.edge.clone();
         let work = async move { Done::Page(request, page(&edge, &who, request).await) };
         self.start(work.instrument(tracing::debug_span!("replay")));
+    }
+}
+
+fn is_read(effect: &Effect) -> bool {
+    match effect {
+        Effect::Call(call) => unary::is_read(&call.method),
+        effect => matches!(effect, Effect::Page(_)),
     }
 }
 

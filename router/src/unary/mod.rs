@@ -154,6 +154,11 @@ pub(crate) fn has_large_response(path: &str) -> bool {
     Method::find(path).is_some_and(|method| method.weight != Weight::Small)
 }
 
+/// Whether the method is a list, a search or a getter.
+pub(crate) fn is_read(path: &str) -> bool {
+    Method::find(path).is_some_and(|method| method.weight != Weight::Small || method.path.contains("/Get"))
+}
+
 /// Returns the response, and whether the call made a provisional change.
 async fn call(
     edge: &Edge,
