@@ -1,5 +1,5 @@
-const CACHE = 'hansard-' + "854db1d6a9d2";
-const FILES = ["/","/icon.svg","/assets/common-C4De4H_P.js","/assets/common-CkH8oK_c.js","/assets/files-BE7-KN_s.js","/assets/index-HDOB1MP7.js","/assets/opening-Cg9Dy3Em.css","/assets/worker-Dfp-74vK.js"];
+const CACHE = 'hansard-' + "2e5f71d1b5ad";
+const FILES = ["/","/icon.svg","/assets/common-CvVv0PlL.js","/assets/common-DsWPJaiX.js","/assets/files-Dcnxes4K.js","/assets/index-Ri6sY5sZ.js","/assets/opening-Cg9Dy3Em.css","/assets/worker-CF75vj4m.js"];
 const WORDS = {"de":["/assets/words-de-Db2_pTg6.js"],"en":["/assets/words-en-D_Y6eXGU.js"]};
 const PRECACHED = [...FILES, ...(WORDS[location.search.slice(1)] ?? Object.values(WORDS).flat())];
 const TIMEOUT_MS = 4000;

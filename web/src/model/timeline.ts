@@ -57,8 +57,9 @@ const CHANGES = new Set([
 ]);
 /** This change also gets its own row, so that all members see who released a file that could not be scanned. */
 const RELEASED = 'file_released';
+const ASKED = 'acknowledgement_asked';
 /** Event kinds that are shown in the read confirmation card of their message. */
-const ACKNOWLEDGEMENTS = new Set(['acknowledgement_asked', 'acknowledged', 'acknowledgement_reminded']);
+const ACKNOWLEDGEMENTS = new Set([ASKED, 'acknowledged', 'acknowledgement_reminded']);
 /** Gaps that get no row, such as the withheld edit of a message that the user may not see. */
 const HIDDEN_GAPS = new Set(['GAP_REASON_WITHHELD', 'GAP_REASON_UNSPECIFIED', undefined]);
 /**
@@ -76,6 +77,8 @@ export class Timeline {
   /** The first and last loaded seq. `from` is 1 at the start of the room, and greater than `to` while empty. */
   from: number;
   to: number;
+  /** Whether the loaded range has a request for read confirmation. */
+  hasRequestEvents = false;
   private readonly changes = new Map<number, EventJson>();
   /** For each message, the seq up to which its reactions, file verdicts and link previews include changes. */
   private readonly counted = new Map<number, number>();
@@ -112,6 +115,7 @@ export class Timeline {
     for (const event of page.events ?? []) {
       const seq = Number(event.seq);
       if (CHANGES.has(event.kind ?? '')) this.changes.set(seq, event);
+      this.hasRequestEvents ||= event.kind === ASKED;
       if (this.isRow(event))
         rows.push({ ...this.entryOf(event, counts.get(event.seq)), thread: threads.get(event.seq) });
       this.counted.set(seq, Number(page.headSeq ?? to));
@@ -133,6 +137,7 @@ export class Timeline {
     const seq = Number(event.seq);
     if (seq !== this.to + 1) return;
     this.to = seq;
+    this.hasRequestEvents ||= event.kind === ASKED;
     if (CHANGES.has(event.kind ?? '')) {
       this.changes.set(seq, event);
       this.apply(event);

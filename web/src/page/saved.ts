@@ -5,7 +5,7 @@ import { clusterNow, ensureClockSynced } from '../shared/clock.ts';
 import type { EventJson } from '../shared/messages.ts';
 import { closeNotification, notifyOfReminder } from './notify.ts';
 import { messageOf } from './room/open-room.ts';
-import { call, erased, isErased, link, me, request, savedChanges } from './session.ts';
+import { call, erased, isErased, link, listsKnown, me, request, savedChanges } from './session.ts';
 import { showToast } from './ui/toast.tsx';
 import { t } from './words.ts';
 
@@ -120,7 +120,7 @@ effect(() => {
   else if (link.value === 'up' && changesRead !== savedChanges.value) {
     changesRead = savedChanges.value;
     void readSaved();
-  }
+  } else if (listsKnown.value && !savedChanges.value) saved.value = saved.peek() ?? [];
 });
 
 effect(() => {

@@ -55,8 +55,9 @@ effect(() => {
     },
     () => undefined,
   );
+  // Every release that reports its level has search. Older ones get a probe that matches no message.
+  if (level.peek()) canSearch.value = true;
   if (canSearch.peek()) return;
-  // A probe that matches no message.
   callOnce('SearchService/SearchMessages', { pageSize: 1, before: '1970-01-02T00:00:00Z' }).then(
     () => {
       canSearch.value = true;

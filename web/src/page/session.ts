@@ -82,7 +82,9 @@ export const erased = signal<readonly EventJson[]>([]);
 export const isErased = (room = '', seq = ''): boolean =>
   erased.value.some(event => event.room === room && event.goneSeqs?.includes(seq));
 
-/** Each of these is incremented when the corresponding list, or the account's settings, must be reloaded. */
+/** Whether the worker has reported which of the user's lists have items. */
+export const listsKnown = signal(false);
+/** Each of these is incremented when the corresponding list, or the account's settings, must be loaded. */
 export const savedChanges = signal(0);
 export const scheduledChanges = signal(0);
 export const draftChanges = signal(0);
@@ -186,6 +188,8 @@ function replaceWorker(): void {
   worker = connect();
   if (beginMessage) worker.post(beginMessage);
   rereadPerson();
+  // The new worker assumes that this page's lists are empty.
+  for (const changes of [savedChanges, scheduledChanges, unacknowledgedChanges]) changes.value++;
   reportVisibility();
   for (const [room, all] of watchers) {
     if (all.size) worker.post({ do: 'watch', room, after: Math.min(...[...all].map(({ lastSeq }) => lastSeq)) });
@@ -234,6 +238,7 @@ function applyUpdate(update: Update): void {
     if (update.rooms) applyRooms(update.rooms);
     for (const id of update.gone ?? []) roomOf(id).value = undefined;
     if (update.gone) roomList.value++;
+    if (update.synced) listsKnown.value = true;
     if (update.savedChanged) savedChanges.value++;
     if (update.scheduledChanged) scheduledChanges.value++;
     if (update.draftsChanged) draftChanges.value++;

@@ -9,6 +9,9 @@ const FLAGS = ['savedChanged', 'scheduledChanged', 'unacknowledgedChanged', 'dra
 /** The version that the pages have of each list: '' for an empty list, and absent if it is unknown. */
 export type ListVersions = Partial<Record<(typeof FLAGS)[number], string | undefined>>;
 
+/** Pages start with empty lists, so the first sync makes them read only those that have items. Drafts are stored. */
+export const emptyLists = (): ListVersions => ({ savedChanged: '', scheduledChanged: '', unacknowledgedChanged: '' });
+
 /** Updates `known` from the versions of all rooms, and returns the lists that differ. Without versions, all differ. */
 export function changedLists(known: ListVersions, rooms?: (string[] | undefined)[]): Update {
   const update: Update = {};

@@ -52,6 +52,8 @@ interface TrackedRoom {
 
 export interface RoomsEvents {
   changed(room: Room): void;
+  /** A room is new to the list, and may bring requests for read confirmation. */
+  added?(): void;
   gone(room: string): void;
   /** Called in seq order. Duplicates are possible after a page starts watching from an earlier seq. */
   received(room: string, item: { event?: EventJson; gap?: GapJson }): void;
@@ -263,6 +265,7 @@ export class Rooms {
     known.room = room;
     this.known.set(id, known);
     if (JSON.stringify(last) !== JSON.stringify(room)) this.on.changed(room);
+    if (!last && (!version || Number(lists?.[2]))) this.on.added?.();
     // The follow starts at the head, so it misses messages sent since the invitation. Counts that were overtaken by an
     // event may also have carried other changes.
     if ((!last || (count && version)) && !counted) this.recount(id);

@@ -16,7 +16,7 @@ import {
 import { Calls } from './calls.ts';
 import { type Fault, Refused, UNAUTHENTICATED } from './fault.ts';
 import { Link, type Token } from './link.ts';
-import { changedLists, forgetChanged, type ListVersions } from './lists.ts';
+import { changedLists, emptyLists, forgetChanged } from './lists.ts';
 import { Outbox } from './outbox.ts';
 import { Provisional, REDACT } from './provisional.ts';
 import { Rooms } from './rooms.ts';
@@ -41,7 +41,7 @@ const PAGE_TIMEOUT_MS = 300_000;
 /** How long to wait for a page to confirm that it will show a notification. */
 const NOTIFY_TIMEOUT_MS = 2000;
 const NOT_SIGNED_IN: Fault = { code: UNAUTHENTICATED, reason: 'TOKEN_MISSING', message: '' };
-/** Makes a new page load the user's saved and scheduled messages, pending read confirmations and followed threads. */
+/** Makes a page that has missed the first sync load the lists that the sync would have reported. */
 const LISTS: Update = { savedChanged: true, scheduledChanged: true, unacknowledgedChanged: true, threadsChanged: true };
 
 export interface Port {
@@ -87,7 +87,7 @@ export class Session {
   private routers: string[] = [];
   private office: Update['office'];
   private level = 0;
-  private lists: ListVersions = {};
+  private lists = emptyLists();
   private hasStarted = false;
   private hasConnected = false;
   private listed = false;
@@ -117,7 +117,9 @@ export class Session {
           this.broadcast({ rooms: [room] });
           this.scheduleSave();
         },
-        gone: room => this.broadcast({ gone: [room] }),
+        // Requests for read confirmation come and go with their rooms.
+        added: () => this.broadcast({ unacknowledgedChanged: true }),
+        gone: room => this.broadcast({ gone: [room], unacknowledgedChanged: true }),
         received: (room, { event, gap }) => {
           if (event) this.outbox.onEvent(event, this.me);
           this.provisional.observe({ events: event ? [event] : [], gaps: gap ? [gap] : [] });
@@ -144,8 +146,9 @@ export class Session {
       room => this.rooms.cursor(room),
       () => {
         const unsent = this.outbox.list();
-        // Pages read their scheduled messages again when one has passed through the outbox.
-        if (unsent.some(({ body }) => body.sendAt || body.cancels)) delete this.lists.scheduledChanged;
+        // Pages read their scheduled messages now, and again when this one has left the outbox.
+        if (unsent.some(({ body, refused }) => !refused && (body.sendAt || body.cancels)))
+          this.broadcast({ scheduledChanged: true });
         this.broadcast({ unsent });
       },
       this.provisional,
@@ -252,7 +255,7 @@ export class Session {
       level: this.level,
       rooms: this.rooms.list(),
       listed: this.listed,
-      ...LISTS,
+      ...(this.hasConnected && LISTS),
       unsent: this.outbox.list(),
       provisional: this.provisional.marks(),
       presence: [...this.presence] as Update['presence'] & object,
@@ -310,7 +313,7 @@ export class Session {
     await this.refresh();
     const update = changedLists(this.lists, this.rooms.listVersions);
     // Threads are read only while a page shows them.
-    for (const page of this.pages.values()) this.queueUpdate(page, { ...update, threadsChanged: true });
+    for (const page of this.pages.values()) this.queueUpdate(page, { ...update, threadsChanged: true, synced: true });
   }
 
   private refresh(repeat = true): Promise<void> {
@@ -353,7 +356,7 @@ export class Session {
     // Calls made before any user was known are sent as the user who signs in.
     if (this.me || !person) this.calls.refuseAll(fault);
     this.rooms.clear();
-    this.lists = {};
+    this.lists = emptyLists();
     this.outbox.clear(person);
     this.provisional.clear();
     this.listed = false;

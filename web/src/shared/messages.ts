@@ -173,6 +173,8 @@ export interface Update {
   reset?: string[];
   /** Messages for which this page, and no other, should show a notification. */
   notify?: EventJson[];
+  /** A sync has ended. The lists that have never been reported as changed are empty. */
+  synced?: true;
   savedChanged?: true;
   /** The account's settings must be reloaded, because another device changed them. */
   settingsChanged?: true;

@@ -4,7 +4,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { ConnectRequestJson } from '../../src/gen/hansard/v1/session_pb.ts';
 import { Calls } from '../../src/session/calls.ts';
-import { changedLists, forgetChanged } from '../../src/session/lists.ts';
+import { changedLists, emptyLists, forgetChanged } from '../../src/session/lists.ts';
 import { Rooms } from '../../src/session/rooms.ts';
 
 const ROOM = { id: 'r', headSeq: '3', role: 'ROLE_MEMBER' };
@@ -69,6 +69,16 @@ test('only the lists that changed are read again', async () => {
   forgetChanged(known, { unacknowledgedChanged: true });
   assert.deepEqual(await sync(), ['unacknowledgedChanged']);
   assert.equal(Object.keys(changedLists(known)).length, 4, 'after a failed sync, or with an old server');
+});
+
+test('the first sync reports only the lists that have items, or that changed while it ran', () => {
+  const changed = (known = emptyLists(), ...rooms: string[][]): string[] => Object.keys(changedLists(known, rooms));
+  assert.deepEqual(changed(), ['draftsChanged']);
+  assert.deepEqual(changed(emptyLists(), ['0', '0', '8']), ['unacknowledgedChanged', 'draftsChanged']);
+  const overtaken = emptyLists();
+  forgetChanged(overtaken, { savedChanged: true });
+  assert.deepEqual(changed(overtaken), ['savedChanged', 'draftsChanged']);
+  assert.equal(Object.keys(changedLists(emptyLists())).length, 4, 'after a failed sync, or with an old server');
 });
 
 test('a resync during a sync causes one more sync', async () => {

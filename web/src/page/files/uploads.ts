@@ -223,7 +223,7 @@ async function sendIfReady(place: string, sendAt?: string): Promise<void> {
   const isReady = draftsLoaded.peek() > 0 && here().length > 0 && here().every(({ state }) => state === 'done');
   if (!isReady || !(sendAt || autoSending.peek().has(place)) || sending.has(place)) return;
   sending.add(place);
-  await readMembers(place.split('/')[0] ?? '').catch(() => undefined);
+  if (draftOf(place).text.includes('@')) await readMembers(place.split('/')[0] ?? '').catch(() => undefined);
   // Another tab may already have sent the restored files.
   for (const { id, picture } of here()) if (restored.has(id) && !(await isFileStored(id))) forget(id, picture);
   const all = here();

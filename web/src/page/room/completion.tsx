@@ -177,6 +177,7 @@ async function people(room: string, word: string): Promise<Suggestion[]> {
 }
 
 async function nonMembers(room: string, word: string): Promise<Suggestion[]> {
+  await readMembers(room);
   const here = new Set(membersOf(room).map(({ id }) => id)).add(me.peek());
   return (await findPeople(word.trim()))
     .filter(person => !here.has(person.id ?? '') && completes(nameOf(person), word))

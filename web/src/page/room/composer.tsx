@@ -41,11 +41,16 @@ export function Composer({ open }: { open: OpenRoom }): VNode {
   const files = edits ? [] : attachedTo(place);
   const isAutoSending = !edits && autoSending.value.has(place);
 
+  const prepareMentions = (text: string): void => {
+    if (text.includes('@')) readMembers(room).catch(() => undefined);
+  };
+
   // Fill the field on entering a room, on starting or cancelling an edit, and after changes from another tab.
   const [read, changes] = [draftsLoaded.value, externalChanges.value];
   const fill = (): void => {
     const writing = draftOf(draftKey);
     chosen.current = writing.chosen ?? [];
+    prepareMentions(writing.text);
     // The textarea is absent if the user cannot post here.
     if (!field.current || field.current.value === writing.text) return;
     field.current.value = writing.text;
@@ -112,6 +117,7 @@ export function Composer({ open }: { open: OpenRoom }): VNode {
     const textarea = field.current as HTMLTextAreaElement;
     setEmpty(!textarea.value.trim());
     grow(textarea);
+    prepareMentions(textarea.value);
     completion.update(textarea);
     chosen.current = movePicked(chosen.current, draftOf(draftKey).text, textarea.value);
     saveText();
@@ -158,7 +164,6 @@ export function Composer({ open }: { open: OpenRoom }): VNode {
           readOnly={isAutoSending}
           aria-label={label}
           placeholder={isNarrow() && !open.root ? t('write-short') : label}
-          onFocus={() => void readMembers(room).catch(() => undefined)}
           onClick={event => completion.list && completion.update(event.currentTarget)}
           onKeyDown={key}
           onInput={input}

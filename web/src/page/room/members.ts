@@ -12,8 +12,9 @@ import { copiedReply } from '../../model/reply-copy.ts';
 import type { EventJson } from '../../shared/messages.ts';
 import { groupsOf, namedGroups, readGroups } from '../groups.ts';
 import { hasLevel2 } from '../server.ts';
-import { call, loadPeople, me, personOf, roomOf } from '../session.ts';
+import { call, loadPeople, me, peekPerson, personOf, roomOf } from '../session.ts';
 import { nameOf } from '../ui/name.ts';
+import { openedRoom } from './open-room.ts';
 
 const PAGE = 1000;
 /** The maximum number of users and of groups that one message can mention. */
@@ -21,20 +22,36 @@ const MAX_PEOPLE = 50;
 const MAX_GROUPS = 10;
 const EVERYONE_TARGETS = EVERYONE_ALIASES.map(name => ({ id: EVERYONE, name, isOwn: true }));
 const known = new Map<string, { count: number; ids: string[] }>();
+const reading = new Map<string, Promise<unknown>>();
 
-/** Loads a room's members and the groups. Called when the user starts writing; later calls use the cache. */
-export async function readMembers(room: string): Promise<void> {
-  if (hasLevel2.peek()) await readGroups().catch(() => undefined);
+export const hasMembers = (room: string): boolean => known.get(room)?.count === (roomOf(room).peek()?.members ?? 0);
+
+/** Loads a room's members and the groups. Called once a text has an `@`; later calls use the cache. */
+export function readMembers(room: string): Promise<unknown> {
+  const read = reading.get(room) ?? readUncached(room).finally(() => reading.delete(room));
+  reading.set(room, read);
+  return read;
+}
+
+async function readUncached(room: string): Promise<void> {
+  const groups = hasLevel2.peek() ? readGroups().catch(() => undefined) : undefined;
+  if (hasMembers(room)) return void (await groups);
   const count = roomOf(room).peek()?.members ?? 0;
-  if (known.get(room)?.count === count) return;
   const page = await call<ListMembersResponseJson>('RoomService/ListMembers', { room, pageSize: PAGE });
   const ids = (page.members ?? []).map(({ person = '' }) => person);
-  await loadPeople(ids);
+  await Promise.all([loadPeople(ids), groups]);
   known.set(room, { count, ids });
 }
 
+/** Until the members are loaded, as when offline, the authors of the loaded messages stand in for them. */
 export function membersOf(room: string): MentionTarget[] {
-  const ids = known.get(room)?.ids ?? [];
+  const authors = () =>
+    new Set(
+      openedRoom(room)
+        ?.rows.peek()
+        .map(({ event }) => event.sender ?? ''),
+    );
+  const ids = known.get(room)?.ids ?? [...authors()].filter(id => id && peekPerson(id));
   return ids.map(id => ({ id, name: nameOf(personOf(id).peek()) }));
 }
 

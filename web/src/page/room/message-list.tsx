@@ -67,7 +67,8 @@ export function MessageList({ open }: { open: OpenRoom }): VNode {
   }, [extras, hasLevel3.value]);
 
   useEffect(() => {
-    if (list.first < PREFETCH_ROWS) void open.older();
+    // Most visits never scroll back, so until then older rows are loaded only to fill the window.
+    if (list.first < (list.wasMoved ? PREFETCH_ROWS : 1)) void open.older();
     if (list.last > rows.length - PREFETCH_ROWS) void open.newer();
   }, [open, list.first, list.last, rows]);
 
@@ -193,7 +194,7 @@ export function MessageList({ open }: { open: OpenRoom }): VNode {
           })}
         </div>
       </div>
-      {extras && !open.root && <extras.FollowRequests room={open.id} />}
+      {extras && !open.root && <extras.FollowRequests open={open} />}
       {!isAtEnd && (
         <button type="button" class="to-end" onClick={toEnd}>
           <Icon of={ArrowDown} size={16} /> {t('to-newest')}

@@ -20,8 +20,8 @@ import { markMentionRead, markRepliesRead, markUnread } from '../unread.ts';
 import { t, translateReason } from '../words.ts';
 
 const PAGE = 100;
-/** The number of entries initially loaded before the read position. */
-const CONTEXT = 40;
+/** The number of entries initially loaded before the read position. They fill most windows. */
+const CONTEXT = 60;
 /** The staleness accepted when scrolling back, so that a nearby node can respond. */
 const MAX_STALENESS = '5s';
 
@@ -118,6 +118,9 @@ export class OpenRoom implements Watcher {
   }
   get hasOldest(): boolean {
     return this.timeline.hasReachedStart;
+  }
+  get hasRequestEvents(): boolean {
+    return this.timeline.hasRequestEvents;
   }
 
   find(seq: number): Entry | undefined {

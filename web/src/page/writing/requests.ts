@@ -1,13 +1,15 @@
 // Read confirmation requests: those in the open room, and those in all rooms that the user has yet to confirm.
 
-import { computed, effect, signal } from '@preact/signals';
+import { effect, signal } from '@preact/signals';
 import { useEffect } from 'preact/hooks';
 import type { AcknowledgementRequestJson } from '../../gen/hansard/v1/acknowledgement_pb.ts';
 import { type Requests, withEvent } from '../../model/acknowledgements.ts';
 import type { Entry } from '../../model/timeline.ts';
 import type { EventJson } from '../../shared/messages.ts';
+import { panel } from '../panel/open.ts';
+import type { OpenRoom } from '../room/open-room.ts';
 import { hasLevel3 } from '../server.ts';
-import { me, rooms, roomsKnown, unacknowledgedChanges } from '../session.ts';
+import { me, unacknowledgedChanges } from '../session.ts';
 import { unacknowledgedCount } from './lazy.ts';
 import { coalesced, followRoom, type Listed, readList } from './reading.ts';
 
@@ -18,10 +20,21 @@ export function requestAt({ event: { room, seq = '' } }: Entry): Acknowledgement
   return found?.room === room ? found : undefined;
 }
 
+/**
+ * Whether a shown message may have a request. A request is an event after its message, so a history that is complete up
+ * to the newest event reveals it. A thread can have messages from before the loaded history.
+ */
+function mayShowRequests(open: OpenRoom): boolean {
+  const hasGap = open.rows.value.some(({ gap }, at) => gap && at > 0);
+  return hasGap || open.hasRequestEvents || !open.hasNewest.value || panel.value?.kind === 'thread';
+}
+
 /** Keeps a room's read confirmation requests current while this component is mounted. */
-export function FollowRequests({ room }: { room: string }): null {
+export function FollowRequests({ open }: { open: OpenRoom }): null {
+  const room = open.id;
+  const isNeeded = hasLevel3.value && mayShowRequests(open);
   useEffect(() => {
-    if (!hasLevel3.value) return;
+    if (!isNeeded) return;
     let isCurrent = true;
     // Buffers the events that arrive while the list is loading, because the list may not include them.
     let buffer: EventJson[] | undefined;
@@ -46,7 +59,7 @@ export function FollowRequests({ room }: { room: string }): null {
       isCurrent = false;
       stop();
     };
-  }, [room, hasLevel3.value]);
+  }, [room, isNeeded]);
   return null;
 }
 
@@ -58,13 +71,9 @@ export const readUnacknowledged = coalesced(async () => {
   unacknowledgedCount.value = unacknowledged.peek().items?.length ?? 0;
 });
 
-/** Reload when rooms are added or removed, since their requests come and go with them. */
-const roomCount = computed(() => rooms.value.length);
-
 effect(() => {
-  for (const cause of [me, hasLevel3, unacknowledgedChanges, roomCount]) cause.value;
-  // Loading before the room list arrives would load twice.
-  if (roomsKnown.value || !me.value) void readUnacknowledged();
+  for (const cause of [me, hasLevel3]) cause.value;
+  if (unacknowledgedChanges.value) void readUnacknowledged();
 });
 
 effect(() => {

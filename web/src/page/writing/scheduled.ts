@@ -38,8 +38,8 @@ export const scheduling = computed(() => unsent.value.filter(({ body }) => body.
 const inFlight = computed(() => scheduling.value.filter(({ refused }) => !refused).length);
 
 effect(() => {
-  for (const cause of [me, hasLevel3, scheduledChanges, inFlight]) cause.value;
-  void readScheduled();
+  for (const cause of [me, hasLevel3, inFlight]) cause.value;
+  if (scheduledChanges.value || scheduled.peek().items) void readScheduled();
 });
 
 effect(() => {

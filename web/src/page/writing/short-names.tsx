@@ -7,8 +7,8 @@ import { matches } from '../../model/find.ts';
 import { hasName, isNameAt, type Replacement, type ShortName, shortNamesIn } from '../../model/typed-names.ts';
 import { findPeople } from '../directory.ts';
 import type { DraftContent } from '../drafts.ts';
-import { isNonMember, membersOf, mentionableIn, readMembers } from '../room/members.ts';
-import { me, personOf, roomOf } from '../session.ts';
+import { hasMembers, isNonMember, membersOf, mentionableIn, readMembers } from '../room/members.ts';
+import { link, me, personOf, roomOf } from '../session.ts';
 import { byName, detailsOf, nameOf } from '../ui/name.ts';
 import { t } from '../words.ts';
 import { DialogForm } from './dialogs.tsx';
@@ -50,13 +50,16 @@ export function guessNames(room: string, writing: DraftContent, others: PersonJs
 
 /** Searches the directory for more candidates. Usually the members are enough, and sending is not delayed. */
 export async function lookUpNames(room: string, writing: DraftContent): Promise<PersonJson[]> {
-  const knowsAll = membersOf(room).length === roomOf(room).peek()?.members;
+  const timeout = new Promise<[]>(resolve => setTimeout(resolve, LOOKUP_TIMEOUT_MS, []));
+  // A pasted text can be sent before the members have arrived.
+  if (!hasMembers(room) && link.peek() === 'up')
+    await Promise.race([readMembers(room).catch(() => undefined), timeout]);
+  const knowsAll = hasMembers(room) && membersOf(room).length === roomOf(room).peek()?.members;
   const words = guessNames(room, writing)
     // A following capitalised word may be the surname of a user who is not in the room.
     .filter(({ certain, to }) => !certain || !knowsAll || /^ \p{Lu}/u.test(writing.text.slice(to)))
     .map(({ word }) => word);
   if (!words.length) return [];
-  const timeout = new Promise<[]>(resolve => setTimeout(resolve, LOOKUP_TIMEOUT_MS, []));
   const reading = Promise.all([findAll(words), readMembers(room)]).then(([found]) => found);
   return Promise.race([reading.catch(() => []), timeout]);
 }

@@ -33,7 +33,7 @@ function lineOf(text: string, situation: string, me: string, room: string): stri
     if (OMITTED.includes(key) || !value || value.length === 0) return undefined;
     if (PLACEHOLDERS[key]) return PLACEHOLDERS[key];
     if (key === 'availability' && situation === 'set_status') return '$availability';
-    if (key === 'ids') return value.every((id: string) => id === me) ? ['$me'] : '$members';
+    if (key === 'ids') return value.every((id: string) => id === me) ? ['$me'] : '$authors';
     if (value === me) return '$me';
     if (value === room) return '$room';
     if (typeof value !== 'object' || Array.isArray(value)) return value;
@@ -52,8 +52,8 @@ export function recording(world: () => { cluster: Cluster; people: People }): vo
     const seq = String(await cluster.send(colleague, room, 'latest figure'));
     await cluster.call(user, 'MessageService/MarkRead', { room, seq });
 
-    // The drafts page loads nothing of its own, which separates signing in from opening a room.
-    const page = await people.openAs(user, { path: '/drafts', serviceWorkers: 'block', prepare: Recorder.prepare });
+    // The search page loads nothing of its own, which separates signing in from opening a room.
+    const page = await people.openAs(user, { path: '/search', serviceWorkers: 'block', prepare: Recorder.prepare });
     context.after(() => page.context().close());
     const recorder = new Recorder(page);
     const stored = readFileSync(FILE, 'utf8');

@@ -36,7 +36,7 @@ const POLL_INTERVAL: u64 = 15 * SECOND;
 const MAX_KNOWN_ROOMS: usize = 800;
 /// The approximate number of calls that a page makes when it loads. Setup admits fewer users at once by this factor, so
 /// that no call times out.
-pub(super) const CALLS_PER_SIGN_IN: u32 = 16;
+pub(super) const CALLS_PER_SIGN_IN: u32 = 8;
 
 /// The recurring work of a user's web client.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -74,8 +74,8 @@ pub(super) struct WebState {
     pages: Vec<Page>,
     /// Indexed by follow.
     rooms: Vec<CachedRoom>,
-    /// The first page of each opened room's members. All users share it.
-    members: HashMap<u32, Vec<u128>>,
+    /// The authors of each opened room's latest messages. All users share them.
+    authors: HashMap<u32, Vec<u128>>,
 }
 
 impl WebState {
@@ -85,7 +85,7 @@ impl WebState {
             Client::Web => Self {
                 pages: vec![Page::default(); users],
                 rooms: vec![CachedRoom::default(); follows],
-                members: HashMap::new(),
+                authors: HashMap::new(),
             },
         }
     }
@@ -123,7 +123,7 @@ impl Crowd {
         let Some(page) = self.page_mut(person).filter(|_| is_simulated) else { return };
         if std::mem::replace(&mut page.is_open, true) {
             // The page reads the profiles that it shows again. One of the user's opened rooms stands in for them.
-            let is_opened = |room: &u32| self.web.members.contains_key(room);
+            let is_opened = |room: &u32| self.web.authors.contains_key(room);
             let room = self.follows.of(person).map(|follow| self.follows.room(follow)).find(is_opened).unwrap_or(0);
             self.replay(person, Situation::Reconnect, room, 0, due);
         } else {
@@ -226,8 +226,8 @@ impl Crowd {
         template.frame(number, |placeholder| match placeholder {
             Placeholder::Me => hex(self.page(person).user_id),
             Placeholder::Room => self.follows.room_id(request.room).into(),
-            Placeholder::Members => {
-                self.web.members.get(&request.room).into_iter().flatten().copied().map(hex).collect()
+            Placeholder::Authors => {
+                self.web.authors.get(&request.room).into_iter().flatten().copied().map(hex).collect()
             }
             Placeholder::KnownRooms => self.known_rooms(person),
             Placeholder::RequestId => hex(id),

@@ -54,7 +54,7 @@ impl Situation {
 pub(super) enum Placeholder {
     Me,
     Room,
-    Members,
+    Authors,
     KnownRooms,
     RequestId,
     Text,
@@ -67,7 +67,7 @@ pub(super) enum Placeholder {
 const PLACEHOLDERS: [(&str, Placeholder); 10] = [
     (r#""$me""#, Placeholder::Me),
     (r#""$room""#, Placeholder::Room),
-    (r#""$members""#, Placeholder::Members),
+    (r#""$authors""#, Placeholder::Authors),
     (r#""$known""#, Placeholder::KnownRooms),
     (r#""$request""#, Placeholder::RequestId),
     (r#""$text""#, Placeholder::Text),
@@ -78,7 +78,6 @@ const PLACEHOLDERS: [(&str, Placeholder); 10] = [
 ];
 
 pub(super) const LIST_HISTORY: &str = "MessageService/ListHistory";
-pub(super) const LIST_MEMBERS: &str = "RoomService/ListMembers";
 pub(super) const SEND_MESSAGE: &str = "MessageService/SendMessage";
 pub(super) const SYNC_ROOMS: &str = "MessageService/SyncRooms";
 
@@ -120,9 +119,9 @@ impl Template {
 
     /// The method whose response supplies a value for this call.
     pub(super) fn prerequisite(&self) -> Option<&'static str> {
-        // After a reconnect, the page already knows the members.
-        if self.body.contains("$members") && self.situation != Situation::Reconnect {
-            return Some(LIST_MEMBERS);
+        // After a reconnect, the page already knows the authors.
+        if self.body.contains("$authors") && self.situation != Situation::Reconnect {
+            return Some(LIST_HISTORY);
         }
         (self.situation == Situation::Send && self.body.contains("$seq")).then_some(SEND_MESSAGE)
     }

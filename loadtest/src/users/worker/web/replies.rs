@@ -1,15 +1,17 @@
 //! Handles and times the responses to recorded calls.
 
+use std::collections::BTreeSet;
+
 use anyhow::{Context, Result};
 use hansard_client::{
     Message,
     wire::{self, Status},
 };
-use hansard_proto::v1::{ListHistoryResponse, ListMembersResponse, SendMessageResponse, SyncRoomsResponse};
+use hansard_proto::v1::{ListHistoryResponse, SendMessageResponse, SyncRoomsResponse};
 
 use super::{
     CachedRoom, Occurrence, PUSH_LEVEL, Situation,
-    recording::{LIST_HISTORY, LIST_MEMBERS, SEND_MESSAGE, SYNC_ROOMS},
+    recording::{LIST_HISTORY, SEND_MESSAGE, SYNC_ROOMS},
 };
 use crate::{
     results::Operation,
@@ -30,12 +32,18 @@ fn parse_id(id: &str) -> Result<u128> {
     u128::from_str_radix(id, 16).with_context(|| format!("the router sent the invalid user id {id:?}"))
 }
 
+fn authors_of(page: &ListHistoryResponse) -> Result<Vec<u128>> {
+    // The cluster's own events have no sender.
+    let senders: BTreeSet<&str> = page.events.iter().map(|event| &*event.sender).filter(|id| !id.is_empty()).collect();
+    senders.into_iter().map(parse_id).collect()
+}
+
 impl Kind {
     /// Whether this refusal only means that the cluster or the user lacks a feature, which the web client then hides.
     pub(crate) fn is_expected_refusal(self, status: &Status) -> bool {
         let Self::Recorded(template, operation, _) = self else { return false };
-        let is_unsupported = status.code == UNIMPLEMENTED
-            || matches!(wire::reason_of(status).as_deref(), Some("LEVEL_TOO_LOW" | "SEARCH_UNAVAILABLE"));
+        let is_unsupported =
+            status.code == UNIMPLEMENTED || wire::reason_of(status).as_deref() == Some("LEVEL_TOO_LOW");
         // Members must always have access to their own rooms.
         let is_about_rooms = matches!(template.get().name.split_once('/'), Some(("MessageService" | "RoomService", _)));
         let is_restricted = status.code == PERMISSION_DENIED && !is_about_rooms;
@@ -91,13 +99,14 @@ impl Crowd {
             return Ok(());
         };
         match template.get().name {
-            LIST_HISTORY => self.follows.on_page(person, room, &ListHistoryResponse::decode(body)?, &mut self.recorder),
-            LIST_MEMBERS => {
-                let members = ListMembersResponse::decode(body)?.members;
-                let ids = members.iter().map(|member| parse_id(&member.person)).collect::<Result<_>>()?;
-                self.web.members.insert(room, ids);
-                let occurrence = Occurrence { person, operation, room, argument, due: intended };
-                self.replay_after(Some(LIST_MEMBERS), template.get().situation, occurrence);
+            LIST_HISTORY => {
+                let page = ListHistoryResponse::decode(body)?;
+                self.follows.on_page(person, room, &page, &mut self.recorder);
+                if template.get().situation == Situation::OpenRoom {
+                    self.web.authors.insert(room, authors_of(&page)?);
+                    let occurrence = Occurrence { person, operation, room, argument, due: intended };
+                    self.replay_after(Some(LIST_HISTORY), Situation::OpenRoom, occurrence);
+                }
             }
             SYNC_ROOMS => {
                 for synced in SyncRoomsResponse::decode(body)?.rooms {

@@ -15,7 +15,7 @@ use tokio_tungstenite::{
 
 use super::{
     PING_AFTER, PageTimer, Situation,
-    recording::{LIST_MEMBERS, SEND_MESSAGE, SYNC_ROOMS, TEMPLATES},
+    recording::{LIST_HISTORY, SEND_MESSAGE, SYNC_ROOMS, TEMPLATES},
 };
 use crate::{
     results::Sessions,
@@ -165,21 +165,13 @@ impl Fixture {
     }
 }
 
-/// The mock has no search index, and its user is not an approver.
+/// The mock's user is not an approver.
 fn reply_to(method: &str) -> Value {
     let mut body = match method {
         SEND_MESSAGE => json!({ "commit": { "seq": 6 } }),
-        LIST_MEMBERS => json!({ "members": [{ "person": USER }] }),
+        LIST_HISTORY => json!({ "events": [{ "seq": 4, "sender": USER }, { "seq": 5, "sender": USER }] }),
         SYNC_ROOMS => json!({ "rooms": [{ "id": ROOM, "version": 9, "unread": { "readSeq": 3 } }] }),
         "PolicyService/ListContacts" => return json!({ "status": { "code": 7 } }),
-        "SearchService/SearchMessages" => {
-            let detail = json!({
-                "@type": "type.googleapis.com/google.rpc.ErrorInfo",
-                "domain": "hansard",
-                "reason": "SEARCH_UNAVAILABLE",
-            });
-            return json!({ "status": { "code": 14, "details": [detail] } });
-        }
         _ => json!({}),
     };
     body["@type"] = format!("type.googleapis.com/hansard.v1.{}Response", method.split_once('/').unwrap().1).into();

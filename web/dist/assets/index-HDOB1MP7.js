@@ -1,1 +1,0 @@
-import{Di as e,R as t,Ti as n,Ut as r,Xa as i,fi as a,jr as o,mi as s,n as c,pr as l,t as u,uo as d,wi as f}from"./common-CkH8oK_c.js";var p=r.peek().language,m=f(p?[p]:navigator.languages);await e(m),o(sessionStorage.getItem(`hansard.token`)??void 0),addEventListener(`click`,s),i(),u(),t(),d(l(c,{}),document.body),navigator.serviceWorker?.register(a(n())).catch(()=>void 0);

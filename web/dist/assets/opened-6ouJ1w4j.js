@@ -1,1 +1,0 @@
-export{y as save}from"./common-C4De4H_P.js";
