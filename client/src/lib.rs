@@ -42,6 +42,7 @@ mod messages;
 mod nearest;
 mod operators;
 mod outgoing;
+pub mod pages;
 mod people;
 mod policy;
 mod provisional;
