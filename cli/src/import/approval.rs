@@ -1,138 +1,24 @@
-//! `hansard import request`, `list` and `cancel`, and the search for the approval that covers a run.
+//! `hansard import request`, `list` and `cancel`.
 
 use anyhow::Result;
 use hansard_client::Client;
-use hansard_client::v1::{EndImportRequest, Import, ImportManifest, ImportState};
+use hansard_client::v1::{EndImportRequest, Import, ImportState};
+use hansard_importer::approval::{self, Requested};
 
 use super::args::ExportArgs;
 use super::check::missing_files_warning;
-use super::mapping::{self, Mapping};
-use super::review::Review;
-use super::survey::{self, Survey};
 use crate::connect::{ConnectArgs, RetryArgs};
-use crate::exit::Failure;
 use crate::lookup::people::NameCache;
 use crate::output::{Output, render};
-use crate::pages;
-
-/// The most bytes of a file name that a manifest holds.
-const MAX_FILE_NAME_BYTES: usize = 255;
-
-pub(super) fn manifest(args: &ExportArgs, survey: &Survey, mapping: &Mapping) -> ImportManifest {
-    // A path such as `.` has no name of its own.
-    let path = args.path().canonicalize().unwrap_or_else(|_| args.path().to_owned());
-    let mut file_name = render::printable(&path.file_name().unwrap_or(path.as_os_str()).to_string_lossy());
-    file_name.truncate(file_name.floor_char_boundary(MAX_FILE_NAME_BYTES));
-    ImportManifest {
-        source: survey.source.to_owned(),
-        workspace: survey.workspace.clone(),
-        file_name: file_name.trim().to_owned(),
-        sha256: survey.sha256.clone(),
-        mapping_sha256: mapping.sha256(survey),
-        matched_users: mapping.matched(),
-        unmatched_users: mapping.placeholders().count() as u64,
-        rooms: survey.rooms.len() as u64,
-        messages: survey.contents.messages,
-        files: survey.contents.files,
-        first: survey.span_us.map(|(first_us, _)| survey::timestamp(first_us)),
-        last: survey.span_us.map(|(_, last_us)| survey::timestamp(last_us)),
-    }
-}
-
-pub(super) async fn all(client: &Client) -> Result<Vec<Import>> {
-    let imports = pages::all(async |size, token| {
-        client.imports(size, token).await.map(|page| (page.imports, page.next_page_token))
-    });
-    Ok(imports.await?)
-}
-
-fn is_open(import: &Import) -> bool {
-    matches!(import.state(), ImportState::Requested | ImportState::Approved)
-}
-
-/// Returns why an import of the same file does not cover this run, or `None` if it does.
-fn mismatch(import: &Import, wanted: &ImportManifest, operator: &str) -> Option<String> {
-    let approved = import.manifest.clone().unwrap_or_default();
-    if import.requested_by != operator {
-        Some("another operator requested it, and only that operator can run it".to_owned())
-    } else if approved.workspace != wanted.workspace {
-        Some(format!("it is for the workspace {:?}; pass the same --workspace", approved.workspace))
-    } else if approved.mapping_sha256 != wanted.mapping_sha256 {
-        Some(format!(
-            "it has another mapping of users to accounts ({} matched then, {} now), because --map or --private \
-             differs, or accounts have changed",
-            approved.matched_users, wanted.matched_users
-        ))
-    } else if approved.files != wanted.files {
-        Some(format!(
-            "its number of files is {}, and this run has {}; pass the same --files and --max-file-bytes",
-            approved.files, wanted.files
-        ))
-    } else {
-        None
-    }
-}
-
-fn of_file<'a>(imports: &'a [Import], wanted: &ImportManifest) -> Vec<&'a Import> {
-    imports.iter().filter(|import| import.manifest.as_ref().is_some_and(|it| it.sha256 == wanted.sha256)).collect()
-}
-
-/// Returns the approved import that covers a run, or else the finished import of the same export. `imports` is sorted
-/// newest first. The error says how to get an approval.
-pub(super) fn find<'a>(
-    imports: &'a [Import],
-    wanted: &ImportManifest,
-    operator: &str,
-    request_command: &str,
-) -> Result<&'a Import, Failure> {
-    let imports = of_file(imports, wanted);
-    let covering = |state: ImportState| {
-        imports.iter().copied().find(|import| import.state() == state && mismatch(import, wanted, operator).is_none())
-    };
-    let refuse = |problem: String| {
-        Failure::refused(format!("{problem}. Nothing was imported. To request an approval, run: {request_command}"))
-    };
-    if let Some(import) = covering(ImportState::Approved) {
-        return Ok(import);
-    }
-    if let Some(Import { number, .. }) = covering(ImportState::Requested) {
-        return Err(Failure::refused(format!(
-            "import {number} is not approved yet. A second operator must run: hansard operator approve {number}"
-        )));
-    }
-    if let Some(import) = imports.iter().find(|import| is_open(import)) {
-        let reason = mismatch(import, wanted, operator).unwrap_or_default();
-        return Err(refuse(format!("import {} of this file does not cover this run: {reason}", import.number)));
-    }
-    let has_workspace = |import: &Import| import.manifest.as_ref().is_some_and(|it| it.workspace == wanted.workspace);
-    if let Some(import) = imports.iter().copied().find(|it| it.state() == ImportState::Finished && has_workspace(it)) {
-        return Ok(import);
-    }
-    Err(refuse(match imports.first().map(|import| (import.number, import.state())) {
-        Some((number, ImportState::Expired)) => format!("the approval of import {number} has expired"),
-        Some((number, ImportState::Cancelled)) => format!("import {number} was rejected or cancelled"),
-        _ => "no import of this export has been requested".to_owned(),
-    }))
-}
 
 pub(super) async fn request(options: &ConnectArgs, args: &ExportArgs, retry: &RetryArgs) -> Result<()> {
-    let overrides = mapping::read_overrides(args.map.as_deref())?;
+    let input = args.input()?;
     let client = options.connect().await?;
-    // This fails early for a user who may not import, before the export is read.
-    let imports = all(&client).await?;
-    let (_, survey) = survey::read(args, Vec::new()).await?;
-    let mapping = Mapping::fetch(&client, &survey, &overrides).await?;
-    let wanted = manifest(args, &survey, &mapping);
-    let operator = client.person();
-    let open =
-        of_file(&imports, &wanted).into_iter().find(|it| is_open(it) && mismatch(it, &wanted, &operator).is_none());
-    let import = match open {
-        Some(import) => import.clone(),
-        None => retry.with(client.clone()).request_import(wanted).await?,
-    };
+    let Requested { import, review, source, missing_files } =
+        approval::request(&client, &input, retry.request_id).await?;
     show(&client, options.output, std::slice::from_ref(&import)).await?;
-    Review::new(&survey, &mapping).match_lines().iter().for_each(|line| eprintln!("{line}"));
-    if let Some(warning) = missing_files_warning(&survey, args) {
+    review.match_lines().iter().for_each(|line| eprintln!("{line}"));
+    if let Some(warning) = missing_files_warning(source, missing_files, args) {
         eprintln!("warning: {warning}");
     }
     if import.state() == ImportState::Requested {
@@ -144,7 +30,7 @@ pub(super) async fn request(options: &ConnectArgs, args: &ExportArgs, retry: &Re
 
 pub(super) async fn list(options: &ConnectArgs) -> Result<()> {
     let client = options.connect().await?;
-    show(&client, options.output, &all(&client).await?).await
+    show(&client, options.output, &approval::all(&client).await?).await
 }
 
 pub(super) async fn cancel(options: &ConnectArgs, number: u64, retry: &RetryArgs) -> Result<()> {
@@ -183,47 +69,4 @@ async fn show(client: &Client, output: Output, imports: &[Import]) -> Result<()>
         ]
     });
     render::table(&["import", "source", "file", "messages", "requested by", "state", "sha-256"], rows)
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    fn import(number: u64, state: ImportState, change: impl FnOnce(&mut ImportManifest)) -> Import {
-        let mut manifest = ImportManifest::default();
-        change(&mut manifest);
-        Import {
-            number,
-            state: state.into(),
-            manifest: Some(manifest),
-            requested_by: "ann".into(),
-            ..Import::default()
-        }
-    }
-
-    fn outcome(imports: &[Import], operator: &str) -> String {
-        let found = find(imports, &ImportManifest::default(), operator, "REQUEST");
-        found.map_or_else(|failure| failure.to_string(), |import| import.number.to_string())
-    }
-
-    #[test]
-    fn run_needs_an_approval_of_the_same_manifest() {
-        let approved = |change: fn(&mut ImportManifest)| outcome(&[import(1, ImportState::Approved, change)], "ann");
-        assert_eq!(approved(|it| it.file_name = "renamed.zip".into()), "1");
-        assert!(approved(|it| it.sha256 = "x".into()).starts_with("no import of this export"));
-        assert!(approved(|it| it.mapping_sha256 = "x".into()).contains("another mapping"));
-        assert!(approved(|it| it.workspace = "x".into()).contains("--workspace"));
-        assert!(approved(|it| it.files = 1).contains("--files"));
-        assert!(outcome(&[import(1, ImportState::Approved, |_| {})], "bob").contains("another operator"));
-        assert!(outcome(&[import(1, ImportState::Expired, |_| {})], "ann").contains("has expired"));
-    }
-
-    #[test]
-    fn finished_import_is_found_unless_a_newer_one_is_open() {
-        let finished = import(1, ImportState::Finished, |it| it.mapping_sha256 = "x".into());
-        assert_eq!(outcome(std::slice::from_ref(&finished), "bob"), "1");
-        assert_eq!(outcome(&[import(2, ImportState::Approved, |_| {}), finished.clone()], "ann"), "2");
-        let waiting = outcome(&[import(2, ImportState::Requested, |_| {}), finished], "ann");
-        assert!(waiting.ends_with("hansard operator approve 2"), "{waiting}");
-    }
 }

@@ -2,7 +2,9 @@
 
 use std::path::{Path, PathBuf};
 
+use anyhow::Result;
 use clap::{Args, Subcommand};
+use hansard_importer::{Input, read_overrides};
 
 use crate::connect::{ConnectArgs, RetryArgs};
 use crate::output::print::shell_word;
@@ -87,6 +89,18 @@ pub(super) struct ExportArgs {
 impl ExportArgs {
     pub(super) fn path(&self) -> &Path {
         self.file.as_deref().expect("clap requires FILE")
+    }
+
+    /// Reads the `--map` file, and returns the importer's options.
+    pub(super) fn input(&self) -> Result<Input> {
+        Ok(Input {
+            path: self.path().to_owned(),
+            files: self.files.clone(),
+            overrides: read_overrides(self.map.as_deref())?,
+            private: self.private,
+            workspace: self.workspace.clone(),
+            max_file_bytes: self.max_file_bytes,
+        })
     }
 
     /// Returns the command line that repeats these options, for a subcommand such as `request`.

@@ -1,29 +1,11 @@
 //! `hansard import`: brings in the history of Slack or Mattermost (ADR 49).
-//!
-//! | module | purpose |
-//! |---|---|
-//! | `args`, `progress` | the command line; the progress bar |
-//! | `survey` | reads the whole export before anything is written |
-//! | `mapping`, `retention` | match the export's users to accounts; predict what retention erases |
-//! | `review` | finds the matches and rooms that an operator must review |
-//! | `check`, `approval`, `fetch` | `check`; `request`, `list` and `cancel`; `fetch` |
-//! | `rooms`, `batches`, `send` | turn conversations into rooms, and messages into items; send both |
-//! | `report`, `run` | count what happened; run an approved import |
 
 mod approval;
 mod args;
-mod batches;
 mod check;
 mod fetch;
-mod mapping;
-mod progress;
 mod report;
-mod retention;
-mod review;
-mod rooms;
 mod run;
-mod send;
-mod survey;
 
 use anyhow::Result;
 

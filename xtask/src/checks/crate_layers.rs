@@ -7,7 +7,7 @@ use crate::{finding::Finding, tree::Tree};
 
 /// Each crate, by the last component of its folder, with the workspace crates that it may depend on. Crates under
 /// `tests/` use [`TESTS`] instead.
-const LAYERS: [(&str, &[&str]); 41] = [
+const LAYERS: [(&str, &[&str]); 42] = [
     ("allocator", &[]),
     ("domain", &[]),
     ("failpoint", &[]),
@@ -62,6 +62,7 @@ const LAYERS: [(&str, &[&str]); 41] = [
     ("verify", &["client", "command", "domain", "evidence", "export", "exporter", "record", "runtime"]),
     ("backup", &["command", "domain", "files", "node", "objects", "record", "runtime", "storage"]),
     ("dev", &["client", "command", "loadtest", "node", "os", "proto", "runtime", "storage"]),
+    ("importer", &["client", "command", "domain", "egress", "import", "runtime"]),
     (
         "cli",
         &[
@@ -73,13 +74,12 @@ const LAYERS: [(&str, &[&str]); 41] = [
             "dev",
             "digest",
             "domain",
-            "egress",
             "evidence",
             "export",
             "exporter",
             "failpoint",
             "files",
-            "import",
+            "importer",
             "loadtest",
             "node",
             "objects",
@@ -132,7 +132,7 @@ const RESERVED: [(&str, &[&str], &str); 3] = [
     ("openraft", &["node"], "node is the sole user of openraft, whose API changes often"),
     (
         "anyhow",
-        &["backup", "cli", "command", "dev", "exporter", "loadtest", "verify", "xtask"],
+        &["backup", "cli", "command", "dev", "exporter", "importer", "loadtest", "verify", "xtask"],
         "libraries have typed errors (thiserror), unless they implement commands",
     ),
 ];

@@ -7,6 +7,7 @@ use std::time::Duration;
 use anyhow::{Context, Result};
 use hansard_client::v1::{ImportItem, ImportItemKind, ImportItemsRequest, ImportItemsResponse, ImportRoomRequest};
 use hansard_client::{Client, ClientError};
+use hansard_command::text::printable;
 use hansard_domain::Refusal;
 use hansard_import::{File, Files};
 use tokio::sync::Semaphore;
@@ -14,7 +15,6 @@ use tokio::sync::Semaphore;
 use super::batches::{Batch, RoomQueue};
 use super::report::{Refused, Report};
 use super::survey;
-use crate::output::render::printable;
 
 /// The most members in one request.
 const MAX_MEMBERS: usize = 500;

@@ -1,6 +1,6 @@
 //! Matches the export's users to accounts: by e-mail address or by the operator's file, and never by name.
 
-use std::collections::{BTreeMap, HashMap, HashSet};
+use std::collections::{HashMap, HashSet};
 use std::fs::OpenOptions;
 use std::io::Write;
 use std::path::Path;
@@ -8,18 +8,15 @@ use std::path::Path;
 use anyhow::{Context, Result, anyhow, bail};
 use aws_lc_rs::digest;
 use data_encoding::HEXLOWER;
-use hansard_client::Client;
 use hansard_client::v1::Person;
+use hansard_client::{Client, pages};
+use hansard_command::text::printable;
 use hansard_import::{ConversationKind, User};
 use hansard_runtime::text;
 use serde_json::Value;
 
+use super::input::Overrides;
 use super::survey::Survey;
-use crate::output::render::printable;
-use crate::pages;
-
-/// The contents of a `--map` file: an account for each user id, or an empty string for none.
-pub(super) type Overrides = BTreeMap<String, String>;
 
 /// A user who is a member of a conversation, or has written or reacted in one.
 pub(super) struct Participant {
@@ -35,7 +32,8 @@ pub(super) struct Participant {
 /// The participants, sorted by id.
 pub(super) struct Mapping(pub(super) Vec<Participant>);
 
-pub(super) fn read_overrides(path: Option<&Path>) -> Result<Overrides> {
+/// Reads the `--map` file, if there is one.
+pub fn read_overrides(path: Option<&Path>) -> Result<Overrides> {
     let Some(path) = path else { return Ok(Overrides::new()) };
     let text = text::read(path).with_context(|| format!("cannot read {} (--map)", path.display()))?;
     toml::from_str(&text).map_err(|error: toml::de::Error| {

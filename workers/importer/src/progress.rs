@@ -49,7 +49,7 @@ fn figures(unit: &str, done: u64, total: u64, elapsed: Duration) -> String {
 }
 
 /// Formats a duration no more precisely than an estimate deserves.
-pub(super) fn duration(seconds: u64) -> String {
+pub fn duration(seconds: u64) -> String {
     match seconds {
         0..120 => format!("{seconds} s"),
         120..7_200 => format!("{} min", seconds.div_ceil(60)),

@@ -7,34 +7,34 @@ use std::sync::atomic::{AtomicU64, Ordering::Relaxed};
 
 use anyhow::{Result, anyhow, bail};
 use data_encoding::HEXLOWER;
+use hansard_command::text::printable;
 use hansard_import::{Conversation, ConversationKind, Export, Files, Message, Omitted, Options, User};
 use prost_types::Timestamp;
 use serde::Serialize;
 
-use super::args::ExportArgs;
+use super::input::Input;
 use super::progress;
-use crate::output::render::printable;
 
 /// The reason under which the reader counts attachments whose content the export lacks.
-pub(super) const MISSING_FILES: &str = "missing_files";
+const MISSING_FILES: &str = "missing_files";
 /// The reason for attachments that exceed the size limit.
 const OVERSIZED_FILES: &str = "oversized_files";
 
 /// What an export contains, not counting what is left out.
 #[derive(Debug, Default, Serialize)]
 #[serde(rename_all = "camelCase")]
-pub(super) struct Contents {
-    pub(super) public_channels: u64,
-    pub(super) private_channels: u64,
-    pub(super) direct_messages: u64,
+pub struct Contents {
+    pub public_channels: u64,
+    pub private_channels: u64,
+    pub direct_messages: u64,
     /// Includes the replies.
-    pub(super) messages: u64,
-    pub(super) replies: u64,
-    pub(super) edited: u64,
-    pub(super) reactions: u64,
-    pub(super) pins: u64,
-    pub(super) files: u64,
-    pub(super) file_bytes: u64,
+    pub messages: u64,
+    pub replies: u64,
+    pub edited: u64,
+    pub reactions: u64,
+    pub pins: u64,
+    pub files: u64,
+    pub file_bytes: u64,
 }
 
 /// What one user has written.
@@ -117,17 +117,17 @@ pub(super) fn timestamp(time_us: i64) -> Timestamp {
 }
 
 /// Opens and reads an export. `cutoffs_us` are the times for [`Authorship::older`].
-pub(super) async fn read(args: &ExportArgs, cutoffs_us: Vec<i64>) -> Result<(Export, Survey)> {
-    if let Some(directory) = args.files.as_ref().filter(|directory| !directory.is_dir()) {
+pub(super) async fn read(input: &Input, cutoffs_us: Vec<i64>) -> Result<(Export, Survey)> {
+    if let Some(directory) = input.files.as_ref().filter(|directory| !directory.is_dir()) {
         bail!("{} is not a directory (--files); `hansard import fetch` creates it", directory.display());
     }
     let position = Arc::new((AtomicU64::new(0), AtomicU64::new(0)));
-    let (args, shared) = (args.clone(), position.clone());
+    let (input, shared) = (input.clone(), position.clone());
     let reading = tokio::task::spawn_blocking(move || -> Result<(Export, Survey), hansard_import::Error> {
-        let options = Options { files_dir: args.files.clone(), workspace: args.workspace.clone() };
-        let mut export = Export::open(args.path(), &options)?;
-        let filter = Filter { now_us: chrono::Utc::now().timestamp_micros(), max_file_bytes: args.max_file_bytes };
-        let (mut survey, mut files) = (Survey::new(&export, filter, args.private), export.files()?);
+        let options = Options { files_dir: input.files.clone(), workspace: input.workspace.clone() };
+        let mut export = Export::open(&input.path, &options)?;
+        let filter = Filter { now_us: chrono::Utc::now().timestamp_micros(), max_file_bytes: input.max_file_bytes };
+        let (mut survey, mut files) = (Survey::new(&export, filter, input.private), export.files()?);
         shared.1.store(export.conversations().len() as u64, Relaxed);
         for index in 0..export.conversations().len() {
             survey.read_conversation(&mut export, &mut files, index, &cutoffs_us)?;
@@ -155,6 +155,11 @@ impl Survey {
             authors: HashMap::new(),
             omitted: export.omitted().clone(),
         }
+    }
+
+    /// Returns the number of attachments whose content the export lacks.
+    pub(super) fn missing_files(&self) -> u64 {
+        self.omitted.count(MISSING_FILES)
     }
 
     fn read_conversation(

@@ -2,12 +2,12 @@
 
 use std::collections::{BTreeSet, HashMap};
 
+use hansard_client::pages::{self, PAGE_SIZE};
 use hansard_client::v1::{ListRetentionRequest, least_time, retention};
 use hansard_client::{Client, ClientError};
 
 use super::mapping::Mapping;
 use super::survey::Survey;
-use crate::pages::{self, PAGE_SIZE};
 
 /// The period of a rule that keeps messages indefinitely.
 const FOR_EVER_S: i64 = i64::MAX;

@@ -2,12 +2,12 @@
 
 use std::collections::{BTreeMap, HashMap};
 
+use hansard_command::text::printable;
 use hansard_import::ConversationKind;
 use serde::Serialize;
 
 use super::mapping::{Mapping, Participant, account_name};
 use super::survey::{Activity, Survey};
-use crate::output::render::printable;
 
 /// A user whom `--map` gives an account that the e-mail address would not.
 #[derive(Debug, Serialize)]
@@ -30,10 +30,10 @@ pub(super) struct SharedAccount {
 
 #[derive(Debug, Serialize)]
 #[serde(rename_all = "camelCase")]
-pub(super) struct Review {
+pub struct Review {
     matched_by_map: Vec<ManualMatch>,
     shared_accounts: Vec<SharedAccount>,
-    pub(super) rooms_without_members: Vec<String>,
+    pub rooms_without_members: Vec<String>,
 }
 
 impl Review {
@@ -68,7 +68,7 @@ impl Review {
     }
 
     /// Describes every match that `--map` has made, and every shared account. The lines are never shortened.
-    pub(super) fn match_lines(&self) -> Vec<String> {
+    pub fn match_lines(&self) -> Vec<String> {
         let mut lines = Vec::new();
         if !self.matched_by_map.is_empty() {
             lines.push("Matched by --map, and not by address. Each account can read that user's conversations:".into());

@@ -1,0 +1,32 @@
+//! Imports the history of Slack or Mattermost into a cluster (ADR 49). `hansard_import` reads the exports.
+//!
+//! Functions return their results, and print only progress, to standard error.
+//!
+//! | module | purpose |
+//! |---|---|
+//! | `survey` | reads the whole export before anything is written |
+//! | `mapping`, `retention` | match the export's users to accounts; predict what retention erases |
+//! | `review` | finds the matches and rooms that an operator must review |
+//! | `check`, `approval`, `fetch` | predict an import's results; request its approval; download its files |
+//! | `rooms`, `batches`, `send` | turn conversations into rooms, and messages into items; send both |
+//! | `report`, `run` | count what happened; run an approved import |
+
+pub mod approval;
+mod batches;
+pub mod check;
+pub mod fetch;
+mod input;
+mod mapping;
+pub mod progress;
+pub mod report;
+mod retention;
+mod review;
+mod rooms;
+pub mod run;
+mod send;
+mod survey;
+
+pub use self::input::{Input, Overrides};
+pub use self::mapping::read_overrides;
+pub use self::review::Review;
+pub use self::survey::Contents;

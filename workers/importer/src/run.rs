@@ -1,0 +1,128 @@
+//! Runs an approved import. It keeps no state, because the cluster skips what it already has.
+
+use std::cell::RefCell;
+use std::time::Duration;
+
+use anyhow::{Result, anyhow};
+use futures_util::{StreamExt, TryStreamExt, stream};
+use hansard_client::v1::{ImportState, ImportedUser, Role};
+use hansard_client::{Client, ClientError};
+use hansard_command::text::printable;
+use hansard_import::{Export, User};
+use prost_types::Timestamp;
+use tokio::signal::unix::{SignalKind, signal};
+use tokio::sync::mpsc;
+
+use super::batches::Reader;
+use super::input::Input;
+use super::mapping::Mapping;
+use super::report::{self, Report};
+use super::review::Review;
+use super::rooms::{Account, Accounts};
+use super::send::{self, Importer};
+use super::survey::{self, Survey};
+use super::{approval, progress};
+
+/// How long the client of a run must retry each request. This outlasts failovers and the restart of a router.
+pub const REQUEST_DEADLINE: Duration = Duration::from_secs(600);
+/// The rooms that are imported at the same time. Each may have ten unattached uploads, of the 50 that a user may have.
+const CONCURRENT_ROOMS: usize = 4;
+/// The most users in one request.
+const MAX_USERS: usize = 100;
+
+/// How a run has ended.
+pub enum Outcome {
+    /// An earlier run finished the import at this time, so this one did nothing.
+    AlreadyFinished(Report, Option<Timestamp>),
+    Finished(Report),
+    /// An error or a signal stopped the run. What it has written remains.
+    Incomplete(Report, anyhow::Error),
+}
+
+/// Imports an export into new rooms of the office `home`, or of the router's office if that is empty.
+///
+/// # Errors
+/// Fails before anything is written, for example if no approval covers the run. That error suggests `request_command`.
+pub async fn run(client: &Client, input: &Input, home: String, request_command: &str) -> Result<Outcome> {
+    // This fails early for a user who may not import, before the export is read.
+    client.imports(1, "").await?;
+    let (export, survey) = survey::read(input, Vec::new()).await?;
+    let mapping = Mapping::fetch(client, &survey, &input.overrides).await?;
+    let (imports, manifest) = (approval::all(client).await?, approval::manifest(input, &survey, &mapping));
+    let import = approval::find(&imports, &manifest, &client.person(), request_command)?;
+    if import.state() == ImportState::Finished {
+        let report = Report { import: import.number, finished: true, already_finished: true, ..Report::default() };
+        return Ok(Outcome::AlreadyFinished(report, import.ended));
+    }
+
+    let left_out = report::left_out(&survey.omitted);
+    let rooms_without_members = Review::new(&survey, &mapping).rooms_without_members;
+    let report = RefCell::new(Report { import: import.number, rooms_without_members, left_out, ..Report::default() });
+    // Unlike the servers, this does not handle SIGHUP, so that it keeps running under nohup.
+    let (mut interrupt, mut terminate) = (signal(SignalKind::interrupt())?, signal(SignalKind::terminate())?);
+    let work = async {
+        tokio::select! {
+            outcome = import_all(client, home, export, survey, &mapping, &report) => outcome,
+            _ = interrupt.recv() => Err(anyhow!("stopped by SIGINT")),
+            _ = terminate.recv() => Err(anyhow!("stopped by SIGTERM")),
+        }
+    };
+    let outcome = progress::show("messages", work, || (report.borrow().messages.total(), manifest.messages)).await;
+    let report = Report { finished: outcome.is_ok(), ..report.into_inner() };
+    Ok(match outcome {
+        Ok(()) => Outcome::Finished(report),
+        Err(error) => Outcome::Incomplete(report, error),
+    })
+}
+
+async fn import_all(
+    client: &Client,
+    home: String,
+    export: Export,
+    survey: Survey,
+    mapping: &Mapping,
+    report: &RefCell<Report>,
+) -> Result<()> {
+    let accounts = accounts(client, mapping, report).await?;
+    let files = export.files().map_err(survey::read_error)?;
+    let importer = Importer::new(client, home, files, report);
+    let reader = Reader { export, rooms: survey.rooms, accounts, filter: survey.filter, operator: client.person() };
+    let (queue, mut rooms) = mpsc::channel(1);
+    let reading = tokio::task::spawn_blocking(move || reader.run(&queue));
+    let rooms = stream::poll_fn(move |context| rooms.poll_recv(context));
+    rooms.map(Ok).try_for_each_concurrent(CONCURRENT_ROOMS, |room| importer.import_room(room)).await?;
+    reading.await??;
+    let request = report.borrow().to_end_request();
+    match client.end_import(request).await {
+        // The next run finds out whether the import has ended, so the operator needs no request id.
+        Err(ClientError::Unknown { detail, .. }) => Err(ClientError::Unknown { detail, request_id: None }.into()),
+        outcome => Ok(outcome.map(drop)?),
+    }
+}
+
+/// Creates the locked accounts, and returns the account of every user who has one.
+async fn accounts(client: &Client, mapping: &Mapping, report: &RefCell<Report>) -> Result<Accounts> {
+    let mut accounts = Accounts::new();
+    for participant in &mapping.0 {
+        let (user, Ok(person)) = (&participant.user, &participant.account) else { continue };
+        let role = match user {
+            User { is_deactivated: true, .. } => Role::Unspecified,
+            User { is_guest: true, .. } => Role::Guest,
+            _ => Role::Member,
+        };
+        let is_active = !person.inactive && !person.bot;
+        accounts.insert(user.id.clone(), Account { person: person.id.clone(), role, is_active });
+    }
+    let (number, placeholders) = (report.borrow().import, mapping.placeholders().collect::<Vec<_>>());
+    for users in placeholders.chunks(MAX_USERS) {
+        let name = |user: &User| printable(&user.name).trim().to_owned();
+        let request: Vec<_> =
+            users.iter().map(|it| ImportedUser { source_id: it.id.clone(), name: name(it) }).collect();
+        let people = send::retry(async || client.import_users(number, request.clone()).await).await?;
+        for (user, person) in users.iter().zip(people) {
+            accounts.insert(user.id.clone(), Account { person, role: Role::Unspecified, is_active: false });
+        }
+        report.borrow_mut().locked_accounts += users.len() as u64;
+    }
+    Ok(accounts)
+}
