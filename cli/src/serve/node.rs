@@ -6,6 +6,7 @@ use std::time::Duration;
 
 use anyhow::{Context, Result};
 use clap::Args;
+use hansard_cleanup::FileKeeper;
 use hansard_command::restart::restart;
 use hansard_command::{descriptors, parent};
 use hansard_digest::Counters;
@@ -69,7 +70,7 @@ pub(crate) async fn run(args: NodeArgs) -> Result<Exit> {
     let file_worker = settings
         .files
         .as_deref()
-        .map(|place| files::FileKeeper::new(format!("files@{}", config.name), place, &settings.site_files, unscanned));
+        .map(|place| FileKeeper::new(format!("files@{}", config.name), place, &settings.site_files, unscanned));
     let file_worker = file_worker.transpose()?;
     let scans = hansard_scan::Counters::default();
     let place = settings.files.as_deref().zip(record.as_ref());

@@ -10,7 +10,6 @@ mod process;
 pub(crate) mod push;
 pub(crate) mod scan;
 pub(crate) mod search;
-mod unsent;
 pub(crate) mod webhooks;
 mod witness;
 

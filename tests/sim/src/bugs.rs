@@ -24,7 +24,7 @@ const ELSEWHERE: [(Bug, &str); 15] = [
     (Bug::DamageTruncatesLog, "storage/tests/damage.rs"),
     (Bug::OwnRowsUnchecked, "storage/tests/snapshot.rs"),
     (Bug::LogPurgedDuringTransfer, "node/src/shard/tests/transfers.rs"),
-    (Bug::NoteDeletesFile, "cli/src/worker/unsent.rs"),
+    (Bug::NoteDeletesFile, "workers/cleanup/src/unsent.rs"),
     (Bug::RecoveryByOldVoters, "node/src/rebuild/remains.rs"),
     (Bug::RetiredNodeVotes, "node/tests/cluster/incarnations.rs"),
     (Bug::ShardBootstrappedTwice, "domain/src/properties/shards.rs"),

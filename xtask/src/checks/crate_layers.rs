@@ -7,7 +7,7 @@ use crate::{finding::Finding, tree::Tree};
 
 /// Each crate, by the last component of its folder, with the workspace crates that it may depend on. Crates under
 /// `tests/` use [`TESTS`] instead.
-const LAYERS: [(&str, &[&str]); 42] = [
+const LAYERS: [(&str, &[&str]); 43] = [
     ("allocator", &[]),
     ("domain", &[]),
     ("failpoint", &[]),
@@ -63,12 +63,14 @@ const LAYERS: [(&str, &[&str]); 42] = [
     ("backup", &["command", "domain", "files", "node", "objects", "record", "runtime", "storage"]),
     ("dev", &["client", "command", "loadtest", "node", "os", "proto", "runtime", "storage"]),
     ("importer", &["client", "command", "domain", "egress", "import", "runtime"]),
+    ("cleanup", &["domain", "files", "record", "runtime"]),
     (
         "cli",
         &[
             "allocator",
             "antivirus",
             "backup",
+            "cleanup",
             "client",
             "command",
             "dev",
@@ -132,7 +134,7 @@ const RESERVED: [(&str, &[&str], &str); 3] = [
     ("openraft", &["node"], "node is the sole user of openraft, whose API changes often"),
     (
         "anyhow",
-        &["backup", "cli", "command", "dev", "exporter", "importer", "loadtest", "verify", "xtask"],
+        &["backup", "cleanup", "cli", "command", "dev", "exporter", "importer", "loadtest", "verify", "xtask"],
         "libraries have typed errors (thiserror), unless they implement commands",
     ),
 ];
