@@ -7,7 +7,7 @@ use crate::{finding::Finding, tree::Tree};
 
 /// Each crate, by the last component of its folder, with the workspace crates that it may depend on. Crates under
 /// `tests/` use [`TESTS`] instead.
-const LAYERS: [(&str, &[&str]); 43] = [
+const LAYERS: [(&str, &[&str]); 44] = [
     ("allocator", &[]),
     ("domain", &[]),
     ("failpoint", &[]),
@@ -64,6 +64,7 @@ const LAYERS: [(&str, &[&str]); 43] = [
     ("dev", &["client", "command", "loadtest", "node", "os", "proto", "runtime", "storage"]),
     ("importer", &["client", "command", "domain", "egress", "import", "runtime"]),
     ("cleanup", &["domain", "files", "record", "runtime"]),
+    ("witness", &["client", "command", "domain", "evidence", "objects", "record", "verify"]),
     (
         "cli",
         &[
@@ -97,6 +98,7 @@ const LAYERS: [(&str, &[&str]); 43] = [
             "storage",
             "verify",
             "webhooks",
+            "witness",
         ],
     ),
     ("xtask", &[]),
@@ -134,7 +136,10 @@ const RESERVED: [(&str, &[&str], &str); 3] = [
     ("openraft", &["node"], "node is the sole user of openraft, whose API changes often"),
     (
         "anyhow",
-        &["backup", "cleanup", "cli", "command", "dev", "exporter", "importer", "loadtest", "verify", "xtask"],
+        &[
+            "backup", "cleanup", "cli", "command", "dev", "exporter", "importer", "loadtest", "verify", "witness",
+            "xtask",
+        ],
         "libraries have typed errors (thiserror), unless they implement commands",
     ),
 ];

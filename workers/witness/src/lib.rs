@@ -1,5 +1,4 @@
-//! `hansard worker witness`: stores the audit log's hashes and checkpoints where the cluster's administrators cannot
-//! change them.
+//! The worker that stores the audit log's hashes and checkpoints where the cluster's administrators cannot change them.
 
 mod extension;
 mod folder;
@@ -7,87 +6,44 @@ mod room;
 mod stalls;
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::convert::Infallible;
 use std::time::{Duration, Instant};
 
 use anyhow::Result;
-use clap::Args;
+use hansard_command::exit::Failure;
 use hansard_domain::ShardId;
 use hansard_evidence::{Accepted, Checkpoint, History, Ledger, Note, Origin, Refused, Verifier};
-use hansard_objects::Location;
 use hansard_record::Record;
 use hansard_verify::watch::consistency_proof;
 use hansard_verify::{read_ledger, vouched_keys};
 
 use self::extension::Extension;
-use self::folder::Folder;
-use self::room::Room;
+pub use self::folder::Folder;
+pub use self::room::Room;
 use self::stalls::StallDetector;
-use super::process;
-use crate::connect::ConnectArgs;
-use crate::exit::{Exit, Failure, until_stopped};
-use crate::output::print;
-use crate::settings::worker::WorkerArgs;
 
-/// How often `--once` polls while a shard's audit log is shorter than its witnessed size.
+/// How often [`run_once`] polls while a shard's audit log is shorter than its witnessed size.
 const POLL_INTERVAL: Duration = Duration::from_millis(500);
 
-#[derive(Debug, Args)]
-pub(crate) struct WitnessArgs {
-    /// The destination: a directory, or a bucket such as s3://BUCKET/PREFIX?region=eu-central-1. Prefer a bucket that
-    /// forbids deletion.
-    #[arg(long, value_name = "DIR|URL", required_unless_present = "room", conflicts_with = "room")]
-    folder: Option<Location>,
-    /// Post checkpoints to this room (id or name) in another cluster instead. Use a room in which no one else posts.
-    /// --router and --token give access to that cluster.
-    #[arg(long, value_name = "ROOM")]
-    room: Option<String>,
-    /// The interval between updates, in seconds [default: 10, or 3600 with --room].
-    #[arg(long, value_name = "SECONDS")]
-    every: Option<u64>,
-    /// Copy the current state and exit.
-    #[arg(long)]
-    once: bool,
-    #[command(flatten)]
-    common: WorkerArgs,
-    #[command(flatten, next_help_heading = "Destination cluster")]
-    other: ConnectArgs,
+/// Witnesses the current checkpoints, and returns the number of witnessed entries per shard.
+pub async fn run_once(record: Record, destination: Destination) -> Result<BTreeMap<ShardId, u64>> {
+    let (mut stalls, mut witness) = (StallDetector::new(Duration::ZERO), Witness::new(record, destination));
+    loop {
+        let witnessed = witness.round(&mut stalls).await?;
+        if witness.behind.is_empty() {
+            return Ok(witnessed);
+        }
+        tokio::time::sleep(POLL_INTERVAL).await;
+    }
 }
 
-/// Witnesses new checkpoints until the process receives a stop signal, or only once with `--once`.
-pub(super) async fn run(args: WitnessArgs) -> Result<Exit> {
-    let (record, telemetry) = args.common.connect()?;
-    let _telemetry = process::init_telemetry(&telemetry, "witness")?;
-    let (destination, destination_name, every) = match (&args.folder, &args.room) {
-        (Some(folder), _) => (Destination::Folder(Folder::open(folder)?), folder.to_string(), 10),
-        (None, room) => {
-            let room = room.as_deref().unwrap_or_default();
-            (Destination::Room(Room::open(args.other.connect().await?, room).await?), format!("room {room}"), 3_600)
-        }
-    };
-    // A witness stores no content, so it also covers shards that are confined to other sites.
-    let record = record.for_any_kind().without_content();
-    let mut witness = Witness { destination, record, behind: BTreeMap::new(), vouched: None };
-    let every = Duration::from_secs(args.every.unwrap_or(every));
-    let mut stalls = StallDetector::new(if args.once { Duration::ZERO } else { witness.record.retry_timeout() });
-    let work = async {
-        loop {
-            let witnessed = witness.round(&mut stalls).await?;
-            if args.once && !witness.behind.is_empty() {
-                tokio::time::sleep(POLL_INTERVAL).await;
-                continue;
-            }
-            if args.once {
-                let entries: u64 = witnessed.values().sum();
-                print::line(&format!(
-                    "witnessed {entries} entries from {} shards in {destination_name}",
-                    witnessed.len()
-                ))?;
-                return Ok(Exit::Ok);
-            }
-            tokio::time::sleep(every).await;
-        }
-    };
-    until_stopped(work).await
+/// Witnesses new checkpoints after each `interval`, until an error occurs.
+pub async fn run(record: Record, destination: Destination, interval: Duration) -> Result<Infallible> {
+    let (mut stalls, mut witness) = (StallDetector::new(record.retry_timeout()), Witness::new(record, destination));
+    loop {
+        witness.round(&mut stalls).await?;
+        tokio::time::sleep(interval).await;
+    }
 }
 
 fn refused(error: &Refused) -> anyhow::Error {
@@ -95,7 +51,7 @@ fn refused(error: &Refused) -> anyhow::Error {
 }
 
 /// The place where a witness stores the checkpoints that it has accepted.
-enum Destination {
+pub enum Destination {
     Folder(Folder),
     Room(Room),
 }
@@ -128,6 +84,12 @@ struct Witness {
 }
 
 impl Witness {
+    fn new(record: Record, destination: Destination) -> Self {
+        // A witness stores no content, so it also covers shards that are confined to other sites.
+        let record = record.for_any_kind().without_content();
+        Self { destination, record, behind: BTreeMap::new(), vouched: None }
+    }
+
     /// Verifies and stores the new checkpoint of each shard. Returns the number of witnessed entries per shard.
     async fn round(&mut self, stalls: &mut StallDetector) -> Result<BTreeMap<ShardId, u64>> {
         // The ledger is read after the list, so that it has the voters of every listed shard.

@@ -2,6 +2,7 @@
 
 use anyhow::{Context, Result};
 use bytes::Bytes;
+use hansard_command::exit::Failure;
 use hansard_domain::ShardId;
 use hansard_domain::tree::Hash;
 use hansard_evidence::{History, Origin, Tile, new_tiles, push_entry};
@@ -9,12 +10,11 @@ use hansard_objects::{Credentials, Location, Objects, ObjectsError};
 use hansard_record::{Entries, Record, Run};
 
 use super::extension::Extension;
-use crate::exit::Failure;
 
-pub(super) struct Folder(Objects);
+pub struct Folder(Objects);
 
 impl Folder {
-    pub(super) fn open(location: &Location) -> Result<Self> {
+    pub fn open(location: &Location) -> Result<Self> {
         Ok(Self(Objects::open(location, Credentials::from_environment)?))
     }
 

@@ -6,11 +6,10 @@ use hansard_evidence::{History, Origin, Verifier};
 use hansard_verify::trusted::learn;
 
 use super::extension::Extension;
-use crate::lookup::rooms::room_id;
 
 const MAX_PAGE_SIZE: i32 = 1_000;
 
-pub(super) struct Room {
+pub struct Room {
     client: Client,
     id: String,
     /// The checkpoints and keys that have been posted so far.
@@ -19,8 +18,7 @@ pub(super) struct Room {
 
 impl Room {
     /// Opens the room, and loads the checkpoints and keys that this account has already posted there.
-    pub(super) async fn open(client: Client, room: &str) -> Result<Self> {
-        let id = room_id(&client, room).await?;
+    pub async fn open(client: Client, id: String) -> Result<Self> {
         let (me, mut posted, mut after) = (client.person(), History::default(), 0);
         loop {
             let page = client.history(&id, after, 0, MAX_PAGE_SIZE).await?;
