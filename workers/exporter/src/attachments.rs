@@ -18,7 +18,7 @@ use tokio::io::AsyncWriteExt;
 /// Writes the attachments of a shard's exported messages, and counts them in `written`. Returns the attachments that
 /// are present, and the number omitted. Only files that a scanner found clean are exported. `end` is the index up to
 /// which the audit log was read.
-pub async fn write(
+pub(super) async fn write(
     record: &Record,
     store: &Files,
     folder: &Path,

@@ -12,13 +12,13 @@ use hansard_export::shard_file_path;
 use hansard_record::ShardInfo;
 
 /// What the user asked an export to contain.
-pub struct ExportScope {
+pub(super) struct ExportScope {
     /// The selected rooms, or none for all rooms.
-    pub rooms: BTreeSet<RoomId>,
+    pub(super) rooms: BTreeSet<RoomId>,
     /// Whether the export is of one user, whose messages held for review may be in any shard.
-    pub is_personal: bool,
+    pub(super) is_personal: bool,
     /// Whether the user accepts that shards are omitted.
-    pub skips_confined: bool,
+    pub(super) skips_confined: bool,
 }
 
 impl ExportScope {
@@ -28,7 +28,7 @@ impl ExportScope {
     }
 
     /// Whether the export may continue without a shard that it cannot read.
-    pub fn may_skip(&self) -> bool {
+    pub(super) fn may_skip(&self) -> bool {
         self.skips_confined || !self.spans_all_shards()
     }
 
@@ -37,7 +37,7 @@ impl ExportScope {
     /// # Errors
     /// Fails if the user has not accepted that, or has named a room in such a shard. Also fails if an earlier run has
     /// exported such a shard into `folder`.
-    pub fn skipped(&self, shards: &[ShardInfo], folder: &Path) -> Result<BTreeSet<ShardId>> {
+    pub(super) fn skipped(&self, shards: &[ShardInfo], folder: &Path) -> Result<BTreeSet<ShardId>> {
         let advice = "Run the export there, with a worker certificate that names the site";
         // Only added shards can be confined, and the k-th of them owns the k-th slot after the initial slots.
         let added = shards.iter().filter(|shard| shard.is_added).zip(SLOTS..);
@@ -62,7 +62,7 @@ impl ExportScope {
     }
 }
 
-pub fn describe(shard: &ShardInfo) -> String {
+pub(super) fn describe(shard: &ShardInfo) -> String {
     format!("shard {}, which is confined to {}", shard.ordinal, shard.confined.join(" and "))
 }
 

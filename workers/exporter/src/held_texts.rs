@@ -9,7 +9,7 @@ use hansard_domain::{PersonId, ShardId};
 use hansard_record::{Record, RecordError};
 
 /// Writes the held texts of the user who has the ids in `person`, from those of `shards` that the worker may read.
-pub async fn write(
+pub(super) async fn write(
     record: &Record,
     folder: &Path,
     person: &BTreeSet<PersonId>,

@@ -3,13 +3,16 @@
 //!
 //! The files serve as the cursor: an export resumes after the last complete line.
 
-pub mod attachments;
+mod attachments;
+mod audit_event;
 pub mod changes;
-pub mod confined;
+mod confined;
 pub mod directory;
-pub mod held_texts;
+pub mod emoji;
+mod held_texts;
+pub mod job;
 mod lines_file;
-pub mod members;
+mod members;
 #[cfg(test)]
 mod numbers;
 pub mod profiles;
@@ -31,7 +34,7 @@ use self::lines_file::LinesFile;
 use self::subject::Subject;
 
 /// The worker that appends each shard's selected entries to that shard's file.
-pub struct Export {
+struct Export {
     name: String,
     folder: PathBuf,
     /// Limits the export to these rooms. If empty, the entire audit log is exported.
@@ -52,7 +55,7 @@ pub struct Export {
 
 impl Export {
     /// Creates an export that writes into `folder`, which must already be prepared.
-    pub fn new(name: String, folder: &Path, scope: &ExportScope, accounts: Vec<BTreeSet<PersonId>>) -> Self {
+    fn new(name: String, folder: &Path, scope: &ExportScope, accounts: Vec<BTreeSet<PersonId>>) -> Self {
         let mut selectors: Vec<_> = match scope.rooms.is_empty() {
             true => accounts.iter().flatten().copied().map(Selector::User).collect(),
             false => scope.rooms.iter().copied().map(Selector::Room).collect(),
@@ -74,7 +77,7 @@ impl Export {
     }
 
     /// Returns the number of entries read, selected or not, including those of earlier runs.
-    pub fn read(&self) -> u64 {
+    fn read(&self) -> u64 {
         self.read.lock().unwrap_or_else(PoisonError::into_inner).values().sum()
     }
 

@@ -12,7 +12,7 @@ use hansard_record::Record;
 
 /// Returns the membership periods and titles of the rooms in `last_seqs`, for exports that contain only some of their
 /// entries.
-pub async fn read(
+pub(super) async fn read(
     record: &Record,
     ends: &BTreeMap<ShardId, u64>,
     last_seqs: &BTreeMap<String, u64>,

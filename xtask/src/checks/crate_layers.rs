@@ -58,7 +58,7 @@ const LAYERS: [(&str, &[&str]); 44] = [
     ("search", &["domain", "os", "proto", "record", "runtime"]),
     ("loadtest", &["client", "domain", "proto", "text"]),
     ("command", &["domain", "runtime"]),
-    ("exporter", &["command", "domain", "evidence", "export", "files", "record"]),
+    ("exporter", &["command", "domain", "evidence", "export", "files", "record", "runtime"]),
     ("verify", &["client", "command", "domain", "evidence", "export", "exporter", "record", "runtime"]),
     ("backup", &["command", "domain", "files", "node", "objects", "record", "runtime", "storage"]),
     ("dev", &["client", "command", "loadtest", "node", "os", "proto", "runtime", "storage"]),
