@@ -1,11 +1,11 @@
-//! The terminal output of commands: lines, tables, JSON and progress.
+//! The terminal output of commands: lines, tables and JSON.
 
 pub(crate) mod csv;
 pub(crate) mod render;
 pub(crate) mod waiting;
 
 use clap::ValueEnum;
-pub(crate) use hansard_command::{print, progress};
+pub(crate) use hansard_command::print;
 
 /// The output format.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default, ValueEnum)]

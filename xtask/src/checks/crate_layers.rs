@@ -7,7 +7,7 @@ use crate::{finding::Finding, tree::Tree};
 
 /// Each crate, by the last component of its folder, with the workspace crates that it may depend on. Crates under
 /// `tests/` use [`TESTS`] instead.
-const LAYERS: [(&str, &[&str]); 44] = [
+const LAYERS: [(&str, &[&str]); 45] = [
     ("allocator", &[]),
     ("domain", &[]),
     ("failpoint", &[]),
@@ -65,6 +65,7 @@ const LAYERS: [(&str, &[&str]); 44] = [
     ("importer", &["client", "command", "domain", "egress", "import", "runtime"]),
     ("cleanup", &["domain", "files", "record", "runtime"]),
     ("witness", &["client", "command", "domain", "evidence", "objects", "record", "verify"]),
+    ("reports", &["command", "domain", "export", "exporter", "policy", "record"]),
     (
         "cli",
         &[
@@ -87,10 +88,10 @@ const LAYERS: [(&str, &[&str]); 44] = [
             "node",
             "objects",
             "os",
-            "policy",
             "proto",
             "push",
             "record",
+            "reports",
             "router",
             "runtime",
             "scan",
@@ -137,8 +138,8 @@ const RESERVED: [(&str, &[&str], &str); 3] = [
     (
         "anyhow",
         &[
-            "backup", "cleanup", "cli", "command", "dev", "exporter", "importer", "loadtest", "verify", "witness",
-            "xtask",
+            "backup", "cleanup", "cli", "command", "dev", "exporter", "importer", "loadtest", "reports", "verify",
+            "witness", "xtask",
         ],
         "libraries have typed errors (thiserror), unless they implement commands",
     ),

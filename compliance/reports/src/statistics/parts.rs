@@ -6,7 +6,7 @@ use std::collections::{BTreeMap, HashMap};
 use hansard_domain::PersonId;
 
 /// The dimensions by which messages are grouped, in order.
-pub(super) const DIMENSIONS: [&str; 4] = ["office", "department", "where", "hour"];
+pub const DIMENSIONS: [&str; 4] = ["office", "department", "where", "hour"];
 
 /// The minimum number of writers in a part, below which its counts are not anonymous.
 const MIN_WRITERS: usize = 10;
@@ -27,12 +27,12 @@ pub(super) struct WriterCount {
 
 /// A row of the report.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(super) struct Part {
-    pub(super) dimensions: Vec<String>,
-    pub(super) messages: u64,
+pub struct Part {
+    pub dimensions: Vec<String>,
+    pub messages: u64,
     /// The number of writers, rounded down to a multiple of ten. An exact number would reveal how many users wrote
     /// nothing.
-    pub(super) people: usize,
+    pub people: usize,
 }
 
 /// Divides the counts into anonymous parts. Returns no parts if there are fewer than ten writers in total, or if one of

@@ -1,5 +1,5 @@
-//! `hansard worker figures`: reports anonymous message counts by office, department, conversation type and hour. It is
-//! disabled until a scope for a case has been requested and approved by a second user.
+//! Counts messages anonymously by office, department, conversation type and hour. The nodes refuse this until a scope
+//! for a case has been requested and approved by a second user.
 
 mod parts;
 
@@ -8,7 +8,7 @@ use std::collections::HashMap;
 use anyhow::Result;
 use aws_lc_rs::rand;
 use chrono::{DateTime, Months, NaiveDate, Timelike, Utc};
-use clap::Args;
+use hansard_command::progress::with_progress;
 use hansard_domain::meta::compliance::policy::Zone;
 use hansard_domain::meta::identity::{Attribute, Attributes};
 use hansard_domain::read::RecordEntry;
@@ -18,44 +18,21 @@ use hansard_exporter::directory;
 use hansard_record::quiet::local_time;
 use hansard_record::{ExportNote, Record};
 
-use self::parts::{DIMENSIONS, WriterCount, parts};
-use super::process;
-use crate::exit::Exit;
-use crate::output::csv::cell;
-use crate::output::progress::with_progress;
-use crate::output::{print, render};
-use crate::settings::worker::WorkerArgs;
+pub use self::parts::{DIMENSIONS, Part};
+use self::parts::{WriterCount, parts};
 
 /// The worker's name in the audit log. A report discloses data, so it is listed like an export.
 const WORKER: &str = "export";
 
-#[derive(Debug, Args)]
-pub(crate) struct FiguresArgs {
-    /// The month in UTC, such as 2026-03. It must have ended, because changing counts could reveal who just sent a
-    /// message.
-    #[arg(long, value_parser = month, value_name = "MONTH")]
-    month: Month,
-    /// The number of a case with an approved scope from `hansard audit scope give --figures-alone`.
-    #[arg(long, value_name = "CASE")]
-    case: String,
-    /// The reason for the report, shown in `hansard audit log`.
-    #[arg(long, value_name = "WHY")]
-    reason: String,
-    /// Print CSV.
-    #[arg(long)]
-    csv: bool,
-    #[command(flatten)]
-    common: WorkerArgs,
-}
-
 /// A calendar month in UTC, as a half-open range of microseconds since the Unix epoch.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-struct Month {
+pub struct Month {
     from_us: i64,
     until_us: i64,
 }
 
-fn month(text: &str) -> Result<Month, String> {
+/// Parses a month such as `2026-03`.
+pub fn month(text: &str) -> Result<Month, String> {
     let first = NaiveDate::parse_from_str(&format!("{text}-01"), "%Y-%m-%d").ok();
     let next = first.and_then(|first| first.checked_add_months(Months::new(1)));
     let begins = |day: NaiveDate| Some(day.and_hms_opt(0, 0, 0)?.and_utc().timestamp_micros());
@@ -126,11 +103,8 @@ impl MonthTally<'_> {
     }
 }
 
-/// Counts the month's messages, and prints the counts that are anonymous.
-pub(crate) async fn run(args: FiguresArgs) -> Result<Exit> {
-    let (record, telemetry) = args.common.connect()?;
-    let _telemetry = process::init_telemetry(&telemetry, "figures")?;
-    let FiguresArgs { month, case, reason, csv, .. } = args;
+/// Records the report in the audit log, counts the month's messages, and returns the counts that are anonymous.
+pub async fn report(record: &Record, month: Month, case: String, reason: String) -> Result<Vec<Part>> {
     let mut request = [0; 16];
     rand::fill(&mut request)?;
     let month_label =
@@ -139,26 +113,8 @@ pub(crate) async fn run(args: FiguresArgs) -> Result<Exit> {
     let note = ExportNote { request, worker: WORKER.to_owned(), case, reason, what: description };
     record.note_figures(&note, month.from_us..month.until_us).await?;
     let read = std::cell::Cell::new(0);
-    let counts = with_progress(count(&record, month, &read), || format!("read {} entries", read.get())).await?;
-    let rows = parts(&counts).into_iter().map(|part| {
-        let counted = [part.messages.to_string(), format!("{} or more", part.people)];
-        part.dimensions.into_iter().chain(counted).collect::<Vec<String>>()
-    });
-    let (rows, head) = (Vec::from_iter(rows), [&DIMENSIONS[..], &["messages", "people"]].concat());
-    if csv {
-        let lines = [head.into_iter().map(str::to_owned).collect()].into_iter().chain(rows);
-        lines
-            .map(|cells: Vec<String>| cells.iter().map(|text| cell(text)).collect::<Vec<_>>().join(","))
-            .try_for_each(|line| print::line(&line))?;
-    } else if rows.is_empty() {
-        print::line(
-            "no anonymous statistics are available: fewer than ten users sent messages in this month, or one user \
-             sent most of them",
-        )?;
-    } else {
-        render::table(&head, rows)?;
-    }
-    Ok(Exit::Ok)
+    let counts = with_progress(count(record, month, &read), || format!("read {} entries", read.get())).await?;
+    Ok(parts(&counts))
 }
 
 async fn count(record: &Record, month: Month, read: &std::cell::Cell<u64>) -> Result<Vec<WriterCount>> {
