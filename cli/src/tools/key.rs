@@ -1,28 +1,21 @@
 //! `hansard key`: manages the key file for encryption at rest, its escrow copy, and the key for Web Push.
 
 use std::io::{BufRead, IsTerminal};
-use std::num::NonZeroU32;
 use std::path::{Path, PathBuf};
 
 use anyhow::{Context, Result};
-use aws_lc_rs::aead::{AES_256_GCM, Aad, LessSafeKey, NONCE_LEN, Nonce, UnboundKey};
-use aws_lc_rs::pbkdf2::{PBKDF2_HMAC_SHA256, derive};
-use aws_lc_rs::rand;
 use clap::{Args, Subcommand};
-use data_encoding::HEXLOWER;
+use hansard_backup::escrow;
 use hansard_command::files;
 use hansard_runtime::text;
-use hansard_storage::{ClusterKey, KEY_BYTES, KeyFile, KeySource, Keyring, keys_needed};
+use hansard_storage::{ClusterKey, KeyFile, KeySource, Keyring, keys_needed};
 use rcgen::{KeyPair, PKCS_ECDSA_P256_SHA256};
 
 use crate::exit::{Exit, Failure};
 use crate::output::print;
 
-/// The number of PBKDF2 iterations, which makes each passphrase guess take a few tenths of a second.
-const PBKDF2_ROUNDS: u32 = 1_000_000;
 /// The minimum length of a passphrase, in characters. It protects all messages for years, so eight are not enough.
 const MIN_PASSPHRASE_CHARS: usize = 12;
-const ESCROW_HEADER: &str = "hansard-escrow 1 pbkdf2-sha256";
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum KeyCommand {
@@ -103,11 +96,7 @@ pub(crate) fn run(command: KeyCommand) -> Result<Exit> {
         KeyCommand::Check(args) => return check(&args),
         KeyCommand::Escrow(args) => {
             let ring = KeyFile(args.from.clone()).keyring()?;
-            let salt: [u8; 16] = random()?;
-            files::write_new(
-                &args.to,
-                &encrypt_escrow(&ring, passphrase(&args, true)?.as_bytes(), &salt, PBKDF2_ROUNDS),
-            )?;
+            files::write_new(&args.to, &escrow::encrypt(&ring, passphrase(&args, true)?.as_bytes())?)?;
             print::line(&format!(
                 "wrote {}; you need this file and the passphrase to restore the keys, so keep both, in separate places",
                 args.to.display()
@@ -115,7 +104,7 @@ pub(crate) fn run(command: KeyCommand) -> Result<Exit> {
         }
         KeyCommand::Restore(args) => {
             let copy = text::read(&args.from).with_context(|| format!("cannot read {}", args.from.display()))?;
-            let ring = decrypt_escrow(&copy, passphrase(&args, false)?.as_bytes())
+            let ring = escrow::decrypt(&copy, passphrase(&args, false)?.as_bytes())
                 .with_context(|| format!("cannot restore the keys from {}", args.from.display()))?;
             files::write_new(&args.to, &ring.text())?;
             print_encryption_key(&args.to)?;
@@ -162,12 +151,6 @@ fn check(args: &CheckArgs) -> Result<Exit> {
     Ok(Exit::Ok)
 }
 
-fn random<const N: usize>() -> Result<[u8; N]> {
-    let mut bytes = [0; N];
-    rand::fill(&mut bytes).ok().context("the system random number generator failed")?;
-    Ok(bytes)
-}
-
 fn passphrase(args: &CopyArgs, is_new: bool) -> Result<String> {
     let given = match &args.passphrase_file {
         Some(file) => text::read(file).with_context(|| format!("cannot read {}", file.display()))?,
@@ -190,57 +173,9 @@ fn passphrase(args: &CopyArgs, is_new: bool) -> Result<String> {
     Ok(given)
 }
 
-fn key(passphrase: &[u8], salt: &[u8], rounds: u32) -> LessSafeKey {
-    let mut key = [0; KEY_BYTES];
-    derive(PBKDF2_HMAC_SHA256, NonZeroU32::new(rounds).unwrap_or(NonZeroU32::MIN), salt, passphrase, &mut key);
-    LessSafeKey::new(UnboundKey::new(&AES_256_GCM, &key).expect("the key has 32 bytes"))
-}
-
-/// A fixed nonce is safe here: each copy has a new salt, and so a new key.
-fn zero_nonce() -> Nonce {
-    Nonce::assume_unique_for_key([0; NONCE_LEN])
-}
-
-fn encrypt_escrow(ring: &Keyring, passphrase: &[u8], salt: &[u8], rounds: u32) -> String {
-    let head = format!("{ESCROW_HEADER} {rounds} {}", HEXLOWER.encode(salt));
-    let mut bytes = ring.text().into_bytes();
-    let encrypted =
-        key(passphrase, salt, rounds).seal_in_place_append_tag(zero_nonce(), Aad::from(head.as_bytes()), &mut bytes);
-    encrypted.expect("a key file is within the cipher's size limit");
-    let lines: Vec<String> = bytes.chunks(32).map(|line| HEXLOWER.encode(line)).collect();
-    format!("# A Hansard cluster's keys. Decrypt them with: hansard key restore\n{head}\n{}\n", lines.join("\n"))
-}
-
-fn decrypt_escrow(copy: &str, passphrase: &[u8]) -> Result<Keyring> {
-    let mut lines = copy.lines().map(str::trim).filter(|line| !line.is_empty() && !line.starts_with('#'));
-    let not_escrow = "the file was not written by `hansard key escrow`";
-    let head = lines.next().context(not_escrow)?;
-    let (rounds, salt) =
-        head.strip_prefix(ESCROW_HEADER).and_then(|rest| rest.trim().split_once(' ')).context(not_escrow)?;
-    // Limit the iteration count, so that a tampered copy cannot make the command run indefinitely.
-    let rounds = rounds.parse().ok().filter(|rounds| *rounds <= 100 * PBKDF2_ROUNDS).context(not_escrow)?;
-    let salt = HEXLOWER.decode(salt.as_bytes()).ok().context(not_escrow)?;
-    let mut bytes = HEXLOWER.decode(lines.collect::<String>().as_bytes()).ok().context(not_escrow)?;
-    let decrypted = key(passphrase, &salt, rounds).open_in_place(zero_nonce(), Aad::from(head.as_bytes()), &mut bytes);
-    let decrypted = decrypted.ok().context("the passphrase is wrong, or the file is damaged")?;
-    Ok(Keyring::parse(std::str::from_utf8(decrypted)?)?)
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
-
-    // Promise secrets-stay-secret.
-    #[test]
-    fn escrow_copy_decrypts_only_with_correct_passphrase() {
-        let ring = Keyring::new(ClusterKey::new([7; 32])).with(ClusterKey::new([8; 32])).unwrap();
-        let copy = encrypt_escrow(&ring, b"four words are enough", &[3; 16], 10);
-        assert!(!copy.contains("0707") && !copy.contains("0808"));
-        assert_eq!(decrypt_escrow(&copy, b"four words are enough").unwrap(), ring);
-        assert!(decrypt_escrow(&copy, b"four words").unwrap_err().to_string().contains("passphrase"));
-        assert!(decrypt_escrow(&copy.replace(" 10 ", " 11 "), b"four words are enough").is_err());
-        assert!(decrypt_escrow("no copy", b"").unwrap_err().to_string().contains("escrow"));
-    }
 
     #[test]
     fn key_make_refuses_existing_file_and_rotate_keeps_old_key() {

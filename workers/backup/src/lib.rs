@@ -12,6 +12,7 @@ mod create;
 mod cursors;
 mod deletion;
 mod erasures;
+pub mod escrow;
 mod gaps;
 mod job;
 mod keys;
