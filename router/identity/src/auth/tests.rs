@@ -262,6 +262,30 @@ async fn invalid_required_claim_is_rejected_with_a_specific_error() {
     assert!(fixture.auth.verify(&signer.sign(&early), "here").await.is_ok(), "a small clock skew is tolerated");
 }
 
+// Promise tokens-are-checked.
+#[tokio::test]
+async fn mistyped_issuer_subject_or_audience_is_rejected() {
+    let signer = Signer::ed25519("ed");
+    let fixture = Fixture::with_keys(json!([signer.public])).await;
+    let mistyped = [json!(7), json!(true), json!(null), json!({"id": "hansard"})];
+    let cases = ["iss", "sub", "aud"].into_iter().flat_map(|claim| mistyped.clone().map(|value| (claim, value)));
+    for (name, value) in cases.chain([("iss", json!(["https://id"])), ("sub", json!(["alice"]))]) {
+        let error = fixture.error(&signer.sign(&with(&json!({name: value})))).await;
+        assert!(matches!(error, Some(TokenError::Claim { claim, .. }) if claim == name), "{name} {value}: {error:?}");
+    }
+}
+
+// Promise tokens-are-checked.
+#[tokio::test]
+async fn unknown_header_is_rejected_only_if_critical() {
+    let signer = Signer::ed25519("ed");
+    let fixture = Fixture::with_keys(json!([signer.public])).await;
+    let mut header = json!({"alg": "EdDSA", "kid": "ed", "tenant": {"id": 7}});
+    assert_eq!(fixture.error(&signer.sign_under(&header, &claims())).await, None);
+    header["crit"] = json!(["tenant"]);
+    assert_eq!(fixture.error(&signer.sign_under(&header, &claims())).await, Some(TokenError::Critical));
+}
+
 // Promise tokens-are-checked: A malformed optional claim does not reject a token, and operators are recognised in each
 // provider's format.
 #[tokio::test]
