@@ -11,9 +11,14 @@ use flate2::{Compression, write::GzEncoder};
 
 /// A smaller file fits in one packet even without compression. The size test in `test/run.mjs` uses the same limit.
 const MIN_COMPRESSED_BYTES: usize = 600;
-/// Brotli's highest quality takes 17 s per megabyte here, because build scripts are not optimised. Larger files get
-/// quality 9, which is much faster and yields 10% more bytes. They belong to the PDF viewer, which loads on demand.
+/// Brotli's highest quality takes 17 s per megabyte here, because build scripts are not optimised.
+const BEST_QUALITY: i32 = 11;
+/// Larger files never get the best quality. They belong to the PDF viewer, which loads on demand.
 const MAX_BEST_QUALITY_BYTES: usize = 400_000;
+/// This quality is much faster than the best, and yields 10% more bytes.
+const GOOD_QUALITY: i32 = 9;
+/// The quality for files that load on demand, in builds that are not for release.
+const FAST_QUALITY: i32 = 2;
 
 fn main() {
     println!("cargo::rerun-if-changed=dist");
@@ -21,23 +26,33 @@ fn main() {
     let out = PathBuf::from(env::var_os("OUT_DIR").expect("set by cargo"));
     let mut files = BTreeSet::new();
     collect_files(&dist, "", &mut files);
+    // `PROFILE` cannot tell `dist` from `local`, which optimises this crate for size.
+    let is_release = env::var("OPT_LEVEL").is_ok_and(|level| level == "3");
+    let service_worker = fs::read_to_string(dist.join("sw.js")).unwrap_or_default();
     let mut table = "&[\n".to_owned();
     for (index, name) in files.iter().enumerate() {
         let bytes = fs::read(dist.join(name)).expect("a file of dist can be read");
-        let variant = |extension: &str, compress: fn(&[u8]) -> Vec<u8>| {
+        // The first visit has a size budget in every build. The service worker lists the assets that it loads.
+        let is_of_first_visit = !name.starts_with("assets/") || service_worker.contains(name);
+        let (quality, level) = match is_release || is_of_first_visit {
+            true if bytes.len() <= MAX_BEST_QUALITY_BYTES => (BEST_QUALITY, Compression::best()),
+            true => (GOOD_QUALITY, Compression::best()),
+            false => (FAST_QUALITY, Compression::fast()),
+        };
+        let variant = |extension: &str, compress: &dyn Fn() -> Vec<u8>| {
             if bytes.len() < MIN_COMPRESSED_BYTES {
                 return "None".to_owned();
             }
             let name = format!("{index}.{extension}");
-            fs::write(out.join(&name), compress(&bytes)).expect("cargo's folder can be written");
+            fs::write(out.join(&name), compress()).expect("cargo's folder can be written");
             format!("Some({})", include("OUT_DIR", &name))
         };
         table += &format!(
             "    File {{ name: {name:?}, tag: \"{:032x}\", plain: {}, brotli: {}, gzip: {} }},\n",
             digest(&bytes),
             include("CARGO_MANIFEST_DIR", &format!("dist/{name}")),
-            variant("br", brotli),
-            variant("gz", gzip),
+            variant("br", &|| brotli(&bytes, quality)),
+            variant("gz", &|| gzip(&bytes, level)),
         );
     }
     table.push(']');
@@ -50,16 +65,15 @@ fn include(folder_variable: &str, path: &str) -> String {
     format!("include_bytes!(concat!(env!({folder_variable:?}), \"/\", {path:?}))")
 }
 
-fn brotli(mut bytes: &[u8]) -> Vec<u8> {
-    let quality = if bytes.len() <= MAX_BEST_QUALITY_BYTES { 11 } else { 9 };
+fn brotli(mut bytes: &[u8], quality: i32) -> Vec<u8> {
     let parameters = BrotliEncoderParams { quality, size_hint: bytes.len(), ..Default::default() };
     let mut compressed = Vec::new();
     brotli::BrotliCompress(&mut bytes, &mut compressed, &parameters).expect("memory can be written");
     compressed
 }
 
-fn gzip(bytes: &[u8]) -> Vec<u8> {
-    let mut encoder = GzEncoder::new(Vec::new(), Compression::best());
+fn gzip(bytes: &[u8], level: Compression) -> Vec<u8> {
+    let mut encoder = GzEncoder::new(Vec::new(), level);
     encoder.write_all(bytes).and_then(|()| encoder.finish()).expect("memory can be written")
 }
 
