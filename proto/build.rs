@@ -29,7 +29,7 @@ fn main() -> Result<(), Box<dyn Error>> {
     }
     sources.sort_by(|a, b| a.import.cmp(&b.import));
 
-    let mut set = protox::Compiler::new([FOLDERS[0]])?
+    let mut set = protox::Compiler::new(FOLDERS)?
         .include_imports(true)
         .include_source_info(true)
         .open_files(sources.iter().map(|source| &source.import))?
