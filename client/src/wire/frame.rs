@@ -10,6 +10,8 @@ use crate::ClientError;
 /// The field numbers of these frames in a `ConnectResponse`.
 const ACK: u64 = 2;
 const EVENT: u64 = 6;
+/// The number of this field in an `Event`.
+const THREAD_SEQ: u64 = 16;
 
 /// An undecoded `ConnectResponse`. It shares a buffer with the frames that arrived with it, so do not keep it for long.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -66,6 +68,15 @@ impl Frame {
             _ => None,
         };
         view.unwrap_or(View::Other)
+    }
+
+    /// Returns the seq of the thread's root message if the frame is a reply's event, and otherwise 0.
+    pub fn thread_seq(&self) -> u64 {
+        let Some((EVENT, Value::Bytes(mut body))) = take_field(&mut &self.0[..]) else { return 0 };
+        match std::iter::from_fn(|| take_field(&mut body)).find(|(number, _)| *number == THREAD_SEQ) {
+            Some((_, Value::Number(root))) => root,
+            _ => 0,
+        }
     }
 
     /// Decodes the whole frame. Returns `None` for a kind of frame that this SDK does not know, which callers should

@@ -9,7 +9,7 @@ use std::{
 };
 
 use futures_util::{Sink, SinkExt, Stream, StreamExt};
-use hansard_proto::{status, v1::connect_response};
+use hansard_proto::{json, status, v1::connect_response};
 use rustls::pki_types::ServerName;
 use tokio::{
     net::{TcpSocket, TcpStream, lookup_host},
@@ -31,7 +31,6 @@ use super::{CONNECT_FAILED, Event, Frame, Status, lost, tickets::Tickets};
 use crate::{ClientError, Io};
 
 const PATH: &str = "/v1/connect";
-const SUBPROTOCOL: &str = "hansard.v1.proto";
 /// The timeout for connecting, including the TLS and WebSocket handshakes. An overloaded router queues handshakes.
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(60);
 /// How long to wait for the router's response to a close frame.
@@ -41,11 +40,36 @@ const READ_BUFFER: usize = 1 << 10;
 /// The first byte of a `reconnect` frame: field 12, length-delimited.
 const RECONNECT_KEY: u8 = 12 << 3 | 2;
 
+/// The encoding of the frames on a socket.
+#[derive(Clone, Copy)]
+pub(super) enum Encoding {
+    Protobuf,
+    Json,
+}
+
+impl Encoding {
+    fn subprotocol(self) -> &'static str {
+        match self {
+            Self::Protobuf => "hansard.v1.proto",
+            Self::Json => "hansard.v1.json",
+        }
+    }
+
+    /// Converts an encoded `ConnectRequest` to a WebSocket message.
+    fn message(self, frame: Vec<u8>) -> Result<Message, json::JsonError> {
+        match self {
+            Self::Protobuf => Ok(Message::binary(frame)),
+            Self::Json => json::encode_dynamic("hansard.v1.ConnectRequest", &frame).map(Message::text),
+        }
+    }
+}
+
 /// The remote and local addresses that sockets use.
 pub(super) struct Target {
     uri: Uri,
     addresses: Vec<SocketAddr>,
     sources: Vec<IpAddr>,
+    encoding: Encoding,
     tls: Option<(ServerName<'static>, Arc<Tickets>)>,
 }
 
@@ -53,6 +77,7 @@ impl Target {
     pub(super) async fn resolve(
         address: &str,
         sources: Vec<IpAddr>,
+        encoding: Encoding,
         tickets: impl FnOnce() -> Result<Arc<Tickets>, ClientError>,
     ) -> Result<Self, ClientError> {
         let invalid =
@@ -67,7 +92,7 @@ impl Target {
         };
         let addresses = lookup_host((host, uri.port_u16().unwrap_or(port))).await;
         let addresses = addresses.map_err(|error| ClientError::Unreachable(format!("{address}: {error}")))?.collect();
-        Ok(Self { uri, addresses, sources, tls })
+        Ok(Self { uri, addresses, sources, encoding, tls })
     }
 
     async fn connect(&self, number: u32) -> Result<WebSocketStream<Box<dyn Io>>, tungstenite::Error> {
@@ -79,7 +104,7 @@ impl Target {
             }
             None => Box::new(tcp),
         };
-        let request = ClientRequestBuilder::new(self.uri.clone()).with_sub_protocol(SUBPROTOCOL);
+        let request = ClientRequestBuilder::new(self.uri.clone()).with_sub_protocol(self.encoding.subprotocol());
         let config = WebSocketConfig::default().read_buffer_size(READ_BUFFER).write_buffer_size(0);
         Ok(client_async_with_config(request, stream, Some(config)).await?.0)
     }
@@ -120,7 +145,7 @@ impl Socket {
         let connected = Box::pin(timeout(CONNECT_TIMEOUT, target.connect(self.number))).await;
         let failed = |reason| status::new(Code::Unavailable, CONNECT_FAILED, format!("{}: {reason}", target.uri));
         let end = match connected.map(|connected| connected.map(StreamExt::split)) {
-            Ok(Ok((sink, stream))) => self.exchange_frames(sink, stream).await,
+            Ok(Ok((sink, stream))) => self.exchange_frames(target.encoding, sink, stream).await,
             Ok(Err(error)) => failed(error.to_string()),
             Err(_) => failed(format!("connection timed out after {CONNECT_TIMEOUT:?}")),
         };
@@ -132,6 +157,7 @@ impl Socket {
     /// Reads and writes concurrently, and returns the status with which the socket ended.
     async fn exchange_frames(
         &mut self,
+        encoding: Encoding,
         mut sink: impl Sink<Message> + Unpin,
         mut stream: impl Stream<Item = Result<Message, tungstenite::Error>> + Unpin,
     ) -> Status {
@@ -142,29 +168,36 @@ impl Socket {
                 let message = stream.next().await;
                 // The sender is dropped only after this task has ended.
                 let _ = paused.wait_for(|paused| !paused).await;
-                match message {
-                    Some(Ok(Message::Binary(bytes))) => {
-                        let frame = Frame(bytes);
-                        last = reconnect_status(&frame);
-                        let _ = events.send((*number, Event::Frame(frame))).await;
-                    }
+                let frame = match message {
+                    Some(Ok(Message::Binary(bytes))) => Frame(bytes),
+                    Some(Ok(Message::Text(text))) => match json::to_binary("hansard.v1.ConnectResponse", &text) {
+                        Ok(bytes) => Frame(bytes),
+                        Err(error) => return lost(format!("cannot read a frame: {error}")),
+                    },
                     Some(Ok(Message::Close(Some(close)))) => return close_status(&close, last),
                     Some(Ok(Message::Close(None))) | None => return lost("the router closed the socket"),
                     // The library responds to pings automatically.
-                    Some(Ok(_)) => {}
+                    Some(Ok(_)) => continue,
                     Some(Err(error)) => return lost(error.to_string()),
-                }
+                };
+                last = reconnect_status(&frame);
+                let _ = events.send((*number, Event::Frame(frame))).await;
             }
         });
         let writing = async {
             while let Some(frame) = frames.recv().await {
-                sink.send(Message::Binary(frame.into())).await?;
+                if sink.send(encoding.message(frame)?).await.is_err() {
+                    return Ok(());
+                }
             }
-            sink.close().await
+            let _ = sink.close().await;
+            Ok::<_, json::JsonError>(())
         };
         tokio::select! {
             end = &mut reading => return end,
-            _ = writing => {}
+            written = writing => if let Err(error) = written {
+                return lost(format!("cannot encode a frame: {error}"));
+            }
         }
         // Keep reading. After a close, dropping a socket with unread frames would reset it, and the router could lose
         // the last writes. After a write error, the router's last frames explain more than the error does.

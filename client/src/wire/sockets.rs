@@ -17,7 +17,7 @@ use tokio::{
 
 use super::{
     BATCH, Event, Events, Sessions, Shutdown, Source, Status, Transport, WireError, aborted, halves,
-    socket::{Socket, Target},
+    socket::{Encoding, Socket, Target},
     tickets::Tickets,
 };
 use crate::{ClientError, lock};
@@ -31,6 +31,7 @@ const WAITING_FRAMES: usize = 256;
 pub struct Sockets {
     ca_pem: Option<Vec<u8>>,
     sources: Vec<IpAddr>,
+    encoding: Encoding,
     tickets: Arc<OnceLock<Result<Arc<Tickets>, ClientError>>>,
 }
 
@@ -38,14 +39,21 @@ impl Sockets {
     /// `ca_pem` is as in [`crate::Config`]. Sockets are spread over the local addresses in `sources` by session number,
     /// because one address has only about 28,000 ports. If `sources` is empty, the system chooses.
     pub fn new(ca_pem: Option<Vec<u8>>, sources: Vec<IpAddr>) -> Self {
-        Self { ca_pem, sources, tickets: Arc::default() }
+        Self { ca_pem, sources, encoding: Encoding::Protobuf, tickets: Arc::default() }
+    }
+
+    /// Makes the sockets carry JSON, as a browser's do. Frames are converted, so callers still see protobuf. A frame
+    /// with a field that this SDK does not know ends its session.
+    #[must_use]
+    pub fn with_json(self) -> Self {
+        Self { encoding: Encoding::Json, ..self }
     }
 
     /// Prepares sessions at the router at `ws://host:port` or `wss://host:port`. This only resolves the name. Each
     /// session connects when it is opened, and is closed with the reason [`super::CONNECT_FAILED`] if that fails.
     pub async fn connect(&self, address: &str) -> Result<(Sessions, Events), ClientError> {
         let tickets = || self.tickets.get_or_init(|| Tickets::new(self.ca_pem.as_deref()).map(Arc::new)).clone();
-        let target = Arc::new(Target::resolve(address, self.sources.clone(), tickets).await?);
+        let target = Arc::new(Target::resolve(address, self.sources.clone(), self.encoding, tickets).await?);
         let (sender, events) = mpsc::channel(BATCH);
         let state = Mutex::new(State { sessions: HashMap::new(), events: Some(sender) });
         let shared = Arc::new(Shared { target, runtime: Handle::current(), state });

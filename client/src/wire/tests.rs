@@ -36,11 +36,13 @@ fn view_reads_events_and_acks_and_skips_other_fields() {
         kind: kind.into(),
         sender: sender.into(),
         text: text.into(),
+        thread_seq: 200,
         mention_all: true,
         gone_seqs: vec![1, 2],
         ..Default::default()
     }));
     assert_eq!(event.view(), View::Event(EventView { room: &room, seq: 300, time_us: 5_000_006, kind, sender, text }));
+    assert_eq!(event.thread_seq(), 200);
     for len in 0..event.0.len() {
         assert_eq!(Frame(event.0.slice(..len)).view(), View::Other);
     }
@@ -163,6 +165,28 @@ async fn socket_resumes_tls_after_abort() {
         assert_eq!(events.next(&mut batch).await, Err(aborted()));
         assert_eq!(sessions.open(number, Hello::default()), Err(WireError::Ended));
     }
+}
+
+#[tokio::test]
+async fn json_socket_converts_frames_in_both_directions() {
+    let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
+    let address = format!("ws://{}", listener.local_addr().unwrap());
+    let (sessions, mut events) = Sockets::new(None, vec![]).with_json().connect(&address).await.unwrap();
+    sessions.open(0, Hello { token: "t".into(), ..Hello::default() }).unwrap();
+    let tcp = listener.accept().await.unwrap().0;
+    let mut socket = tokio_tungstenite::accept_hdr_async(tcp, accept_subprotocol).await.unwrap();
+    assert_eq!(socket.next().await.unwrap().unwrap(), SocketMessage::text(r#"{"hello":{"token":"t"}}"#));
+
+    for text in [r#"{"pong":{"nonce":"7"}}"#, r#"{"unknown":{}}"#] {
+        socket.send(SocketMessage::text(text)).await.unwrap();
+    }
+    let mut batch = vec![];
+    while batch.len() < 2 {
+        events.next(&mut batch).await.unwrap();
+    }
+    let pong = v1::Pong { nonce: 7, ..Default::default() };
+    assert_eq!(batch[0].1, Event::Frame(frame(connect_response::Frame::Pong(pong))));
+    assert!(matches!(&batch[1].1, Event::Closed(Some(status)) if status.message.contains("cannot read a frame")));
 }
 
 #[tokio::test]
