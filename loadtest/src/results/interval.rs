@@ -34,6 +34,8 @@ pub enum Operation {
     CatchUp,
     /// Reading a page of history.
     History,
+    /// Reading a page of a thread.
+    Thread,
     /// Marking a room as read.
     ReadMark,
     Search,
@@ -53,7 +55,7 @@ pub enum Operation {
 }
 
 impl Operation {
-    pub(super) const ALL: [Self; 18] = [
+    pub(super) const ALL: [Self; 19] = [
         Self::Connect,
         Self::Resume,
         Self::Join,
@@ -62,6 +64,7 @@ impl Operation {
         Self::Fanout,
         Self::CatchUp,
         Self::History,
+        Self::Thread,
         Self::ReadMark,
         Self::Search,
         Self::Upload,
@@ -90,6 +93,7 @@ impl Operation {
             Self::Fanout => "fanout",
             Self::CatchUp => "catch_up",
             Self::History => "history",
+            Self::Thread => "thread",
             Self::ReadMark => "read_mark",
             Self::Search => "search",
             Self::Upload => "upload",

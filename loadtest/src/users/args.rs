@@ -122,7 +122,8 @@ pub struct UsersArgs {
 /// `hansard load scenario`
 #[derive(Debug, Args)]
 pub struct ScenarioArgs {
-    /// Scenario to print: office-day, peak-hour, monday-morning, all-hands, reconnect-storm, partners or million-users.
+    /// Scenario to print: office-day, peak-hour, monday-morning, all-hands, reconnect-storm, partners, conversations or
+    /// million-users.
     pub(super) name: Option<String>,
 }
 

@@ -17,12 +17,13 @@ const MESSAGES: [(Operation, &str); 4] =
     [(Operation::Delivery, "c1"), (Operation::Send, "c2"), (Operation::Fanout, "c3"), (Operation::CatchUp, "c4")];
 const SESSIONS: [(Operation, &str); 3] =
     [(Operation::Connect, "c1"), (Operation::Resume, "c2"), (Operation::Join, "c3")];
-const READS_AND_FILES: [(Operation, &str); 5] = [
+const READS_AND_FILES: [(Operation, &str); 6] = [
     (Operation::History, "c1"),
     (Operation::ReadMark, "c2"),
     (Operation::Search, "c3"),
     (Operation::Upload, "c4"),
     (Operation::Download, "c5"),
+    (Operation::Thread, "faint"),
 ];
 const WEB_CLIENT: [(Operation, &str); 6] = [
     (Operation::SignIn, "c1"),
@@ -61,6 +62,7 @@ fn latency(run: &Results, operation: Operation) -> Markup {
         Operation::Fanout => ("Fan-out", "from the commit to each reader"),
         Operation::CatchUp => ("Catch-up", "from the return of a reader to each missed message"),
         Operation::History => ("History", "reading one page"),
+        Operation::Thread => ("Thread", "reading one page"),
         Operation::ReadMark => ("Read mark", "until the response"),
         Operation::Search => ("Search", "until the results"),
         Operation::Upload => ("Upload", "one complete file"),

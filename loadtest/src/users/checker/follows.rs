@@ -137,7 +137,13 @@ impl Follows {
     }
 
     /// Checks an event. Returns its follow if the event is new and the user may see it.
-    pub(crate) fn on_event(&mut self, person: u32, event: &EventView, recorder: &mut Recorder) -> Option<usize> {
+    pub(crate) fn on_event(
+        &mut self,
+        person: u32,
+        event: &EventView,
+        thread_seq: u64,
+        recorder: &mut Recorder,
+    ) -> Option<usize> {
         let index = self.require_member(person, event.room, "an event", recorder)?;
         let (seq, cursor) = (event.seq, self.follows[index].cursor);
         if seq > cursor {
@@ -153,7 +159,7 @@ impl Follows {
             }
         }
         if event.kind == MESSAGE {
-            add_to_digest(&mut self.follows[index].digest, seq, event.sender, event.text);
+            add_to_digest(&mut self.follows[index].digest, seq, thread_seq, event.sender, event.text);
         }
         Some(index)
     }

@@ -37,13 +37,15 @@ pub(crate) struct Receipt {
     pub(crate) room: u32,
     pub(crate) person: u32,
     pub(crate) number: u32,
+    /// The seq of the message that it replied to, or 0. With 32 bits, a receipt fits into 24 bytes.
+    pub(crate) thread: u32,
     /// The acked seq, or `None` if the message was permanently refused.
     pub(crate) seq: Option<std::num::NonZeroU64>,
 }
 
 /// Adds a message to a digest. The digest is a sum and so ignores order, which is checked separately.
-fn add_to_digest(digest: &mut u64, seq: u64, sender: &str, text: &str) {
-    let hash = [sender, text].into_iter().fold(mix(seq), |hash, field| {
+fn add_to_digest(digest: &mut u64, seq: u64, thread_seq: u64, sender: &str, text: &str) {
+    let hash = [sender, text].into_iter().fold(mix(mix(seq) ^ thread_seq), |hash, field| {
         let (words, rest) = field.as_bytes().as_chunks::<8>();
         let words = words.iter().map(|word| u64::from_le_bytes(*word)).chain(rest.iter().map(|byte| u64::from(*byte)));
         words.fold(mix(hash ^ field.len() as u64), |hash, word| mix(hash ^ word))

@@ -45,7 +45,8 @@ impl Fixture {
 
     /// Audits the `stored` events, given that messages 1 to 4 were acked in order and message 9 was refused.
     fn audit(&self, stored: &[Event]) -> (RoomState, Vec<(&'static str, u64)>) {
-        let receipt = |number, seq| Receipt { room: 0, person: self.reader, number, seq: NonZeroU64::new(seq) };
+        let receipt =
+            |number, seq| Receipt { room: 0, person: self.reader, number, thread: 0, seq: NonZeroU64::new(seq) };
         let receipts: Vec<_> = (1..=4).map(|n| receipt(n, BASE + u64::from(n))).chain([receipt(9, 0)]).collect();
         let mut audit = RoomAudit::new(&self.plan, Self::room(0));
         stored.iter().for_each(|event| audit.on_event(event));
@@ -59,10 +60,11 @@ impl Fixture {
             (Follows::new(&self.plan.rooms, self.reader..self.reader + 1), Recorder::new());
         follows.update_rooms(0, vec![Self::room(0), Self::room(1)]);
         follows.begin();
-        for Event { room, seq, kind, sender, text, .. } in events {
+        for Event { room, seq, kind, sender, text, thread_seq, .. } in events {
             follows.on_event(
                 self.reader,
                 &EventView { room, seq: *seq, time_us: 0, kind, sender, text },
+                *thread_seq,
                 &mut recorder,
             );
         }
@@ -103,8 +105,10 @@ fn delivery_that_differs_from_stored_message_is_detected() {
     let fixture = Fixture::new();
     let mut other_sender = fixture.messages(&[1, 2, 3, 4]);
     other_sender[1].sender = "somebody".into();
+    let mut other_thread = fixture.messages(&[1, 2, 3, 4]);
+    other_thread[1].thread_seq = BASE + 1;
     let swapped = [fixture.message(1, 1), fixture.message(2, 3), fixture.message(3, 2), fixture.message(4, 4)];
-    for events in [&other_sender[..], &swapped, &fixture.messages(&[1, 2, 3, 4, 5])] {
+    for events in [&other_sender[..], &other_thread, &swapped, &fixture.messages(&[1, 2, 3, 4, 5])] {
         assert_eq!(fixture.deliver(events), "lost 1");
     }
 }
@@ -147,4 +151,31 @@ fn undelivered_messages_are_dated_by_the_last_send_of_their_room() {
         follows.update_rooms(0, vec![fixture.audit(&fixture.messages(&[1, 2, 3, 4])).0]);
         assert_eq!(follows.undelivered(fixture.reader).collect::<Vec<_>>(), [(3, 4)]);
     });
+}
+
+#[test]
+fn audit_detects_misplaced_replies_and_wrong_thread_listings() {
+    let (fixture, root) = (Fixture::new(), BASE + 1);
+    // Messages 2 and 4 were sent as replies to message 1.
+    let audit = |stored_replies: &[u64], listed: &[u64]| {
+        let (mut audit, mut receipts) = (RoomAudit::new(&fixture.plan, Fixture::room(0)), Vec::new());
+        for number in 1..=4 {
+            let event = fixture.message(number.into(), number);
+            let (thread, seq) = (if number % 2 == 0 { root as u32 } else { 0 }, NonZeroU64::new(event.seq));
+            receipts.push(Receipt { room: 0, person: fixture.reader, number, thread, seq });
+            let thread_seq = if stored_replies.contains(&number.into()) { root } else { 0 };
+            audit.on_event(&Event { thread_seq, ..event });
+        }
+        assert_eq!(audit.thread_roots(), [root]);
+        audit.on_thread(root, &listed.iter().map(|offset| BASE + offset).collect::<Vec<_>>());
+        let findings = audit.finish(BASE + 4, &receipts).1;
+        findings.into_iter().map(|(kind, (count, _))| (kind.name(), count)).collect::<Vec<_>>()
+    };
+    assert_eq!(audit(&[2, 4], &[2, 4]), []);
+    assert_eq!(audit(&[2, 4], &[2, 4, 5]), [], "a reply with an unknown outcome may be stored later");
+    assert_eq!(audit(&[2, 3], &[2, 3]), [("lost", 2)]);
+    assert_eq!(audit(&[2, 4], &[2]), [("lost", 1)]);
+    assert_eq!(audit(&[2, 4], &[2, 3, 4]), [("lost", 1)]);
+    assert_eq!(audit(&[2, 4], &[2, 2, 4]), [("doubled", 1)]);
+    assert_eq!(audit(&[2, 4], &[4, 2]), [("reordered", 1)]);
 }

@@ -1,5 +1,6 @@
 //! Hosts are the users who own the rooms. They create the rooms, invite the members who cannot join by themselves, and
-//! read the rooms back. Each run uses new hosts, and enough of them to stay within the daily quotas.
+//! read the rooms back. Each run uses new hosts, and enough of them to stay within the daily quotas. Only its two
+//! members can open or read a direct message room, so the controller signs in as one of them instead.
 
 use std::ops::Range;
 
@@ -31,6 +32,7 @@ const PAGE: i32 = 1_000;
 
 pub(super) struct Hosts<'a> {
     plan: &'a Plan,
+    access: &'a Access,
     monitor: &'a Monitor,
     /// Each host's client, with the numbers of its rooms.
     hosts: Vec<(Client, Range<u32>)>,
@@ -39,7 +41,20 @@ pub(super) struct Hosts<'a> {
 }
 
 fn invited(plan: &Plan, room: u32) -> impl Iterator<Item = u32> {
-    plan.rooms.members(room).filter(move |person| plan.is_invited(*person, room))
+    plan.rooms.members(room).filter(move |person| !plan.group(room).direct && plan.is_invited(*person, room))
+}
+
+/// Returns the seqs of a thread's replies, in the order in which the cluster lists them.
+async fn list_replies(reader: &Client, room: &str, root: u64) -> Result<Vec<u64>> {
+    let (mut seqs, mut after) = (Vec::new(), root);
+    loop {
+        let page = reader.thread(room, root, after, 0, PAGE).await?;
+        seqs.extend(page.events.iter().map(|event| event.seq));
+        if page.to_seq <= after || page.to_seq >= page.head_seq {
+            return Ok(seqs);
+        }
+        after = page.to_seq;
+    }
 }
 
 /// Assigns rooms to hosts within the quotas. Returns each host's range of room numbers.
@@ -70,7 +85,7 @@ impl<'a> Hosts<'a> {
     pub(super) async fn prepare(
         plan: &'a Plan,
         shares: Vec<Range<u32>>,
-        access: &Access,
+        access: &'a Access,
         run: u64,
         monitor: &'a Monitor,
     ) -> Result<Self> {
@@ -88,9 +103,14 @@ impl<'a> Hosts<'a> {
             let advice = "a room owner cannot sign in; check --issuer-key, --issuer and --audience";
             hosts.push((Client::connect(config).await.context(advice)?, share));
         }
-        let mut this = Self { plan, monitor, hosts, rooms: Vec::new() };
+        let this = Self { plan, access, monitor, hosts, rooms: Vec::new() };
         let create = async |host: &Client, room: u32| {
             let group = plan.group(room);
+            if group.direct {
+                let peer = host.resolve_person(&plan.account(plan.rooms.member(room, 1))).await?;
+                let id = this.reader(host, room).await?.open_direct(&peer.id).await?.id;
+                return Ok(RoomState { id, ..RoomState::default() });
+            }
             let visibility = if group.private { Visibility::Private } else { Visibility::Public };
             let id = host.create_room(&format!("{}-{room}", group.name), "", visibility).await?.id;
             let invite = async |person: u32| {
@@ -104,16 +124,27 @@ impl<'a> Hosts<'a> {
             stream::iter(invited(plan, room)).map(&invite).buffer_unordered(CALLS).try_collect::<()>().await?;
             Ok(RoomState { id, ..RoomState::default() })
         };
-        this.rooms = this.for_each_room(create).await.context("cannot create the rooms")?;
-        Ok(this)
+        let rooms = this.for_each_room(create).await.context("cannot create the rooms")?;
+        Ok(Self { rooms, ..this })
+    }
+
+    /// Returns a client that may read the room.
+    async fn reader(&self, host: &Client, room: u32) -> Result<Client> {
+        let Self { plan, access, .. } = *self;
+        if !plan.group(room).direct {
+            return Ok(host.clone());
+        }
+        let token = access.issuer()?.token(&plan.account(plan.rooms.member(room, 0)), "", TOKEN_LIFE);
+        let config = access.config(0..access.routers.len(), token, plan.scenario.pace.patience.duration());
+        Ok(Client::connect(config).await?)
     }
 
     /// Fetches each room's current head seq.
     pub(super) async fn read_heads(&mut self) -> Result<()> {
         self.monitor.begin_task("rooms read", self.rooms.len() as u64);
         let read = async |host: &Client, room: u32| {
-            let room = &self.rooms[room as usize];
-            Ok(RoomState { head: host.room(&room.id).await?.head_seq, ..room.clone() })
+            let (reader, room) = (self.reader(host, room).await?, &self.rooms[room as usize]);
+            Ok(RoomState { head: reader.room(&room.id).await?.head_seq, ..room.clone() })
         };
         self.rooms = self.for_each_room(read).await.context("cannot read the latest seqs of the rooms")?;
         Ok(())
@@ -123,16 +154,20 @@ impl<'a> Hosts<'a> {
     pub(super) async fn read_back(&self, receipts: &[Vec<Receipt>]) -> Result<Vec<(RoomState, Findings)>> {
         self.monitor.begin_task("rooms verified", self.rooms.len() as u64);
         let read = async |host: &Client, number: u32| {
-            let room = &self.rooms[number as usize];
+            let (reader, room) = (self.reader(host, number).await?, &self.rooms[number as usize]);
             let (mut audit, mut after) = (RoomAudit::new(self.plan, room.clone()), room.head);
-            loop {
-                let page = host.history(&room.id, after, 0, PAGE).await?;
+            let head = loop {
+                let page = reader.history(&room.id, after, 0, PAGE).await?;
                 page.events.iter().for_each(|event| audit.on_event(event));
                 if page.to_seq <= after || page.to_seq >= page.head_seq {
-                    return Ok(audit.finish(page.head_seq, &receipts[number as usize]));
+                    break page.head_seq;
                 }
                 after = page.to_seq;
+            };
+            for root in audit.thread_roots() {
+                audit.on_thread(root, &list_replies(&reader, &room.id, root).await?);
             }
+            Ok(audit.finish(head, &receipts[number as usize]))
         };
         self.for_each_room(read).await.context("cannot read the rooms back")
     }

@@ -21,7 +21,7 @@ use super::{
     link,
     plan::Plan,
     protocol::Job,
-    scenario::{SECOND, Source},
+    scenario::{Frames, SECOND, Source},
 };
 use crate::{
     args::Output,
@@ -127,6 +127,9 @@ impl Run<'_> {
         }
         if args.router_metrics.is_empty() != args.node_metrics.is_empty() {
             monitor.warn("Server CPU usage is under-reported. Set both --router-metrics and --node-metrics.");
+        }
+        if scenario.frames == Frames::Json && scenario.sockets() == 0 {
+            monitor.warn("No user sends JSON frames, because trunks carry protobuf. Set --sockets.");
         }
         let outcome = interrupts.guard(steps::drive(self, &job, &mut team, &monitor)).await;
         if let Err(error) = &outcome {

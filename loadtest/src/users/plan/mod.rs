@@ -90,9 +90,9 @@ impl Plan {
         &self.scenario.rooms[self.rooms.group(room)]
     }
 
-    /// Returns whether the room's owner must invite this member. Other members join by themselves.
+    /// Returns whether the controller adds this member to the room. Other members join by themselves.
     pub(crate) fn is_invited(&self, person: u32, room: u32) -> bool {
-        self.group(room).private || self.is_guest(person)
+        self.group(room).is_members_only() || self.is_guest(person)
     }
 
     /// Returns whether the scenario's storm number `storm` disconnects this user.

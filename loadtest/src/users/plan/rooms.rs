@@ -37,15 +37,24 @@ impl Rooms {
     pub(super) fn new(scenario: &Scenario, seed: u64) -> Self {
         let people = u64::from(scenario.people());
         let mut rooms = Self { people, layers: Vec::new() };
+        let mut pairings = Vec::new();
         for (index, group) in scenario.rooms.iter().enumerate() {
             for _ in 0..group.per_person {
                 let mut rng = SeededRng::new(seed, Draw::Layer, rooms.layers.len() as u32, 0);
-                let (factor, inverse) = loop {
-                    let factor = 1 + rng.below(people);
-                    if let Some(inverse) = modular_inverse(factor, people) {
-                        break (factor, inverse);
-                    }
+                let mut factors = std::iter::repeat_with(|| 1 + rng.below(people));
+                let with_inverse = |factor| Some((factor, modular_inverse(factor, people)?));
+                let found = if group.direct {
+                    // The two users of a pair are `inverse` apart. Two users have only one direct message room, so
+                    // each layer needs a distance of its own, and a very small run may have none left.
+                    let first = factors.next().unwrap_or(1);
+                    let mut candidates = (first..=people).chain(1..first).filter_map(with_inverse);
+                    let found = candidates.find(|(_, inverse)| !pairings.contains(inverse));
+                    pairings.extend(found.into_iter().flat_map(|(_, inverse)| [inverse, people - inverse]));
+                    found
+                } else {
+                    factors.find_map(with_inverse)
                 };
+                let Some((factor, inverse)) = found else { break };
                 let (first_room, ends) = (rooms.count(), split_into_rooms(group, scenario.people()));
                 rooms.layers.push(Layer { group: index, first_room, ends, factor, inverse, shift: rng.below(people) });
             }
@@ -95,6 +104,9 @@ impl Rooms {
 /// Splits a sequence of users into rooms whose sizes follow Zipf's law. Returns each room's end position.
 fn split_into_rooms(group: &RoomGroup, people: u32) -> Vec<u32> {
     let members = (f64::from(people) * group.share.0).ceil() as u32;
+    if group.direct {
+        return (2..=members).step_by(2).collect();
+    }
     // Cap the size, so that a run with few users still has several rooms.
     let largest = f64::from(group.largest.min(members / 4));
     let (mut ends, mut end) = (Vec::new(), 0);

@@ -1,3 +1,5 @@
+use std::collections::BTreeSet;
+
 use super::*;
 use crate::users::scenario::{SECOND, Source};
 
@@ -69,4 +71,16 @@ fn activity_scales_how_often_people_act() {
             u32::from(plan.should_act(plan.rng(Draw::Action, 0, time).unit(), time));
     }
     assert!((900..1_100).contains(&halves[0]) && (2_800..3_200).contains(&halves[1]), "{halves:?}");
+}
+
+#[test]
+fn direct_rooms_have_two_members_and_no_pair_has_two_rooms() {
+    for count in (1..40).chain([1_001]) {
+        let text = format!("count = {count}\nsockets = 0\nduration = \"1m\"\n[[rooms]]\ndirect = true\nper_person = 5");
+        let rooms = plan(&text, count).rooms;
+        let pairs = (0..rooms.count()).map(|room| rooms.members(room).collect::<BTreeSet<_>>());
+        let pairs: BTreeSet<_> = pairs.collect();
+        assert!(pairs.len() == rooms.count() as usize && pairs.iter().all(|pair| pair.len() == 2), "{count}");
+        assert!(count < 1_000 || pairs.len() == 5 * 500);
+    }
 }

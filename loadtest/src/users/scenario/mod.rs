@@ -13,13 +13,14 @@ pub(crate) use units::{Fraction, Moment, SECOND, Span, TimeOfDay, Weight};
 
 use crate::results::Threshold;
 
-pub(crate) const BUILT_IN: [(&str, &str); 7] = [
+pub(crate) const BUILT_IN: [(&str, &str); 8] = [
     ("office-day", include_str!("ready/office-day.toml")),
     ("peak-hour", include_str!("ready/peak-hour.toml")),
     ("monday-morning", include_str!("ready/monday-morning.toml")),
     ("all-hands", include_str!("ready/all-hands.toml")),
     ("reconnect-storm", include_str!("ready/reconnect-storm.toml")),
     ("partners", include_str!("ready/partners.toml")),
+    ("conversations", include_str!("ready/conversations.toml")),
     ("million-users", include_str!("ready/million-users.toml")),
 ];
 
@@ -96,6 +97,8 @@ pub(crate) struct Scenario {
     #[serde(default)]
     pub(crate) client: Client,
     #[serde(default)]
+    pub(crate) frames: Frames,
+    #[serde(default)]
     pub(crate) pace: Pace,
     pub(crate) day: Option<Day>,
     #[serde(default = "one_default")]
@@ -123,6 +126,15 @@ pub(crate) enum Client {
     Web,
     /// Only follows its rooms and performs the scenario's actions.
     Minimal,
+}
+
+/// The encoding of the frames on WebSockets. Trunks always carry protobuf.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Deserialize)]
+#[serde(rename_all = "lowercase")]
+pub(crate) enum Frames {
+    #[default]
+    Protobuf,
+    Json,
 }
 
 fn one_default<T: Default>() -> Vec<T> {
@@ -238,10 +250,19 @@ pub(crate) struct RoomGroup {
     /// Use as few rooms as can hold all members, ignoring `largest` and `smallest`.
     pub(crate) all_hands: bool,
     pub(crate) private: bool,
+    /// Pair the users in direct message rooms, ignoring `largest` and `smallest`.
+    pub(crate) direct: bool,
     /// The relative likelihood that a member picks such a room for a message.
     pub(crate) traffic: Weight,
     /// A random member sends a message to each room at this interval, regardless of the room's size.
     pub(crate) speak_every: Option<Moment>,
+}
+
+impl RoomGroup {
+    /// Returns whether users can neither join nor read these rooms by themselves.
+    pub(crate) fn is_members_only(&self) -> bool {
+        self.private || self.direct
+    }
 }
 
 impl Default for RoomGroup {
@@ -255,6 +276,7 @@ impl Default for RoomGroup {
             zipf: Weight(1.0),
             all_hands: false,
             private: false,
+            direct: false,
             traffic: Weight(1.0),
             speak_every: None,
         }
@@ -320,6 +342,10 @@ pub(crate) struct Actions {
     pub(crate) presence: Weight,
     /// Tries to follow and read a private room without being a member.
     pub(crate) probe: Weight,
+    /// Sends a message to a thread.
+    pub(crate) reply: Weight,
+    /// Reads a thread.
+    pub(crate) thread: Weight,
 }
 
 /// A recurring, temporary interruption of a user's session.

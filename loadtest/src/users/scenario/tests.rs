@@ -42,6 +42,8 @@ fn invalid_scenario_error_explains_the_problem() {
         ("largest = 3", "rooms room: smallest (5) is above largest (3)"),
         ("per_person = 1001", "per_person adds up to more than 1000"),
         ("per_person = 4294967295\n[[rooms]]\nname = \"other\"", "per_person adds up to more than 1000"),
+        ("direct = true\nall_hands = true", "set only one of direct and all_hands"),
+        ("direct = true\n[[offices]]\nzone = \"guests\"", "direct = true requires zone = \"staff\""),
         ("share = 25", "write 25% as 0.25"),
         ("speak_every = \"0%\"", "speak_every must be at least 1ms"),
         ("[[habits]]\nthink = \"soon\"", "such as 250ms"),

@@ -2,7 +2,7 @@
 
 use anyhow::{Context, Result, ensure};
 
-use super::{Day, Habit, Moment, PHASES, RoomGroup, SECOND, Scenario, Span};
+use super::{Day, Habit, Moment, PHASES, RoomGroup, SECOND, Scenario, Span, Zone};
 use crate::users::{plan::MAX_ROOM_MEMBERS, text};
 
 const MAX_USERS: u32 = 50_000_000;
@@ -39,6 +39,10 @@ pub(super) fn check(scenario: &Scenario) -> Result<()> {
     for group in rooms {
         check_rooms(group, *duration).with_context(|| format!("rooms {}", group.name))?;
     }
+    ensure!(
+        !rooms.iter().any(|group| group.direct) || offices.iter().all(|office| office.zone == Zone::Staff),
+        "[[rooms]]: direct = true requires zone = \"staff\" in every office"
+    );
     let per_person: u64 = rooms.iter().map(|group| u64::from(group.per_person)).sum();
     ensure!(per_person <= MAX_ROOMS_PER_USER, "[[rooms]]: per_person adds up to more than {MAX_ROOMS_PER_USER}");
     let memberships = per_person * u64::from(scenario.people());
@@ -51,8 +55,11 @@ pub(super) fn check(scenario: &Scenario) -> Result<()> {
     for habit in habits {
         check_habit(habit).with_context(|| format!("habit {}", habit.name))?;
     }
-    let has_private = rooms.iter().any(|group| group.private);
-    ensure!(has_private || !scenario.has(|actions| actions.probe), "a probe needs [[rooms]] with private = true");
+    let has_private = rooms.iter().any(RoomGroup::is_members_only);
+    ensure!(
+        has_private || !scenario.has(|actions| actions.probe),
+        "a probe needs [[rooms]] with private = true or direct = true"
+    );
 
     let within = |table: &str, at: Moment| {
         let (at, end) = (at.within(*duration), duration.0);
@@ -105,6 +112,7 @@ fn check_rooms(group: &RoomGroup, duration: Span) -> Result<()> {
     ensure!(group.speak_every.is_none_or(|every| every.within(duration) >= 1_000), "speak_every must be at least 1ms");
     ensure!((1..=64).contains(&group.name.len()), "name must be 1 to 64 bytes long");
     ensure!(group.per_person > 0, "per_person must be at least 1");
+    ensure!(!(group.direct && group.all_hands), "set only one of direct and all_hands");
     ensure!(group.smallest >= 2, "smallest must be at least 2");
     ensure!(group.smallest <= group.largest, "smallest ({}) is above largest ({})", group.smallest, group.largest);
     ensure!(group.largest <= MAX_ROOM_MEMBERS, "a room can have at most {MAX_ROOM_MEMBERS} members besides its owner");

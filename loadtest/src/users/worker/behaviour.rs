@@ -124,14 +124,17 @@ impl Crowd {
             return;
         }
         type Action = fn(&mut Crowd, u32, &mut SeededRng, u64) -> Option<()>;
-        let Actions { write, history, search, file, presence, probe } = self.plan.habit(person).actions;
-        let actions: [(_, Action); 6] = [
+        let Actions { write, history, search, file, presence, probe, reply, thread } = self.plan.habit(person).actions;
+        // Add new actions at the end, so that a seed keeps choosing the same actions in existing scenarios.
+        let actions: [(_, Action); 8] = [
             (write, Self::compose),
             (history, Self::scroll_back),
             (search, Self::search),
             (file, Self::share_file),
             (presence, Self::change_presence),
             (probe, Self::probe),
+            (reply, Self::reply),
+            (thread, Self::read_thread),
         ];
         if let Some(chosen) = rng.weighted(actions.iter().map(|(weight, _)| weight.0)) {
             actions[chosen].1(self, person, &mut rng, due);
@@ -140,12 +143,18 @@ impl Crowd {
 
     /// Picks one of a user's rooms, weighted by the rooms' `traffic` setting.
     pub(super) fn room_to_write_in(&self, person: u32, rng: &mut SeededRng) -> Option<u32> {
+        self.pick_room(person, rng, |_| true)
+    }
+
+    /// Like [`Self::room_to_write_in`], but only among the eligible rooms.
+    pub(super) fn pick_room(&self, person: u32, rng: &mut SeededRng, is_eligible: impl Fn(u32) -> bool) -> Option<u32> {
         let own = self.follows.of(person);
-        let traffic = own.clone().map(|follow| self.plan.group(self.follows.room(follow)).traffic.0);
+        let rooms = own.clone().map(|follow| self.follows.room(follow));
+        let traffic = rooms.map(|room| if is_eligible(room) { self.plan.group(room).traffic.0 } else { 0.0 });
         Some(self.follows.room(own.start + rng.weighted(traffic)?))
     }
 
-    fn compose(&mut self, person: u32, rng: &mut SeededRng, due: u64) -> Option<()> {
+    pub(super) fn compose(&mut self, person: u32, rng: &mut SeededRng, due: u64) -> Option<()> {
         let room = self.room_to_write_in(person, rng)?;
         if rng.chance(self.plan.habit(person).typing.0) {
             self.schedule(due - self.start + TYPING, Timer::Write(person, room));
@@ -199,7 +208,7 @@ impl Crowd {
     fn probe(&mut self, person: u32, rng: &mut SeededRng, due: u64) -> Option<()> {
         let mut candidates = (0..PROBE_DRAWS).map(|_| rng.below(self.plan.rooms.count().into()) as u32);
         let is_member = |room| self.follows.find(person, self.follows.room_id(room)).is_some();
-        let room = candidates.find(|room| self.plan.group(*room).private && !is_member(*room))?;
+        let room = candidates.find(|room| self.plan.group(*room).is_members_only() && !is_member(*room))?;
         self.request(person, Kind::Probe, room, due);
         self.send_once(
             person,

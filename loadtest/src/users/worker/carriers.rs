@@ -6,7 +6,7 @@ use futures_util::FutureExt;
 use hansard_client::wire::{Event, Sessions, Sockets, Trunk};
 use tokio::{sync::mpsc, task::JoinSet};
 
-use crate::users::protocol::Job;
+use crate::users::{protocol::Job, scenario::Frames};
 
 /// The number of event batches that can be queued for the worker. When the queue is full, reading stops and the routers
 /// see a slow client.
@@ -28,10 +28,16 @@ pub(super) fn number(router: u16, socket: bool) -> u16 {
     2 * router + u16::from(socket)
 }
 
-pub(super) fn start(job: &Job, sources: Vec<IpAddr>, tasks: &mut JoinSet<()>) -> mpsc::Receiver<(u16, CarrierUpdate)> {
+pub(super) fn start(
+    job: &Job,
+    frames: Frames,
+    sources: Vec<IpAddr>,
+    tasks: &mut JoinSet<()>,
+) -> mpsc::Receiver<(u16, CarrierUpdate)> {
     let (sender, receiver) = mpsc::channel(MAX_QUEUED_BATCHES);
     let trunk = Trunk::new(&job.access.trunk_token, job.access.ca_pem.clone());
     let sockets = Sockets::new(job.access.ca_pem.clone(), sources);
+    let sockets = if frames == Frames::Json { sockets.with_json() } else { sockets };
     for (index, router) in (0..).zip(&job.access.routers) {
         for (socket, address) in [(false, &router.grpc), (true, &router.ws)] {
             if !address.is_empty() {

@@ -16,6 +16,7 @@ use super::{
     files::Transfer,
     requests::Request,
     sessions::{FollowState, Person},
+    threads::ReplyTargets,
     web::{CALLS_PER_SIGN_IN, PageTimer, WebState},
 };
 use crate::{
@@ -75,6 +76,8 @@ pub(super) struct Crowd {
     pub(super) attendance: Attendance,
     pub(super) follows: Follows,
     pub(super) follow_states: Vec<FollowState>,
+    /// Indexed by room number.
+    pub(super) reply_targets: Vec<ReplyTargets>,
     pub(super) web: WebState,
     /// The requests without a final response, keyed by user and request number.
     pub(super) requests: BTreeMap<(u32, u32), Request>,
@@ -120,6 +123,7 @@ impl Crowd {
             issuer: job.access.issuer()?,
             carriers: vec![None; 2 * job.access.routers.len()],
             people: vec![Person::default(); numbers.len()],
+            reply_targets: vec![ReplyTargets::default(); plan.rooms.count() as usize],
             attendance: Attendance::new(numbers.clone(), |user| plan.is_present(user, 0)),
             follow_states: vec![FollowState::default(); follows.count()],
             web: WebState::new(plan.scenario.client, numbers.len(), follows.count()),

@@ -60,7 +60,7 @@ impl Crowd {
             start: self.start,
             due,
         };
-        let mut receipt = Receipt { room, person, number: self.next_number(person), seq: None };
+        let mut receipt = Receipt { room, person, number: self.next_number(person), thread: 0, seq: None };
         self.transfer_starts.insert((person, receipt.number), due);
         self.transfers.spawn(async move {
             let mut times = Vec::new();

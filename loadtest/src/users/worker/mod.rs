@@ -9,6 +9,7 @@ mod files;
 mod requests;
 mod responses;
 mod sessions;
+mod threads;
 mod web;
 
 use std::{net::IpAddr, time::Duration};
@@ -83,10 +84,10 @@ async fn work(job: Job, sources: Vec<IpAddr>, clock: Clock, sender: &mut Sender,
     let epoch = job.epoch;
     let next_second = |now: u64| now + SECOND - now.saturating_sub(epoch) % SECOND;
     let mut tasks = JoinSet::new();
-    let mut updates = carriers::start(&job, sources, &mut tasks);
     let (forward, mut orders) = mpsc::channel(1);
     tasks.spawn(async move { while forward.send(receiver.receive().await).await.is_ok() {} });
     let mut crowd = Crowd::new(job, clock)?;
+    let mut updates = carriers::start(&crowd.job, crowd.plan.scenario.frames, sources, &mut tasks);
     let mut report_at = next_second(clock.now());
     loop {
         let wake = crowd.next_due().map_or(report_at, |due| due.min(report_at));

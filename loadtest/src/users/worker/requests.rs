@@ -4,7 +4,10 @@ use std::ops::RangeInclusive;
 
 use hansard_client::{
     Message, Name,
-    v1::{Call, JoinRoomRequest, ListHistoryRequest, SearchMessagesRequest, SetReadMark, connect_request::Frame},
+    v1::{
+        Call, JoinRoomRequest, ListHistoryRequest, ListThreadRequest, SearchMessagesRequest, SetReadMark,
+        connect_request::Frame,
+    },
     wire::Any,
 };
 
@@ -33,6 +36,10 @@ pub(super) const OVERRUN: &str = "TOO_MUCH_UNDER_WAY";
 pub(super) enum Kind {
     Join,
     Send,
+    /// Sends a message to the thread of this seq.
+    Reply(u32),
+    /// Reads the first page of the thread of this seq.
+    Thread(u32),
     /// Moves the read mark to this seq.
     ReadMark(u64),
     /// Reads the history page below this seq.
@@ -48,12 +55,18 @@ impl Kind {
     pub(super) fn operation(self) -> Operation {
         match self {
             Self::Join => Operation::Join,
-            Self::Send => Operation::Send,
+            Self::Send | Self::Reply(_) => Operation::Send,
+            Self::Thread(_) => Operation::Thread,
             Self::ReadMark(_) => Operation::ReadMark,
             Self::History(_) | Self::Probe => Operation::History,
             Self::Search => Operation::Search,
             Self::Recorded(_, operation, _) => operation,
         }
+    }
+
+    /// Returns the seq of the message that this request replies to, or 0.
+    pub(super) fn thread(self) -> u32 {
+        if let Self::Reply(root) = self { root } else { 0 }
     }
 }
 
@@ -73,7 +86,7 @@ pub(super) fn all_of(person: u32) -> RangeInclusive<(u32, u32)> {
     (person, 0)..=(person, u32::MAX)
 }
 
-fn call<M: Message + Name>(number: u32, method: &str, body: &M) -> Frame {
+pub(super) fn call<M: Message + Name>(number: u32, method: &str, body: &M) -> Frame {
     let body = Any { type_url: M::type_url(), value: body.encode_to_vec() };
     Frame::Call(Call { id: number.into(), method: format!("hansard.v1.{method}"), body: Some(body) })
 }
@@ -124,6 +137,13 @@ impl Crowd {
                 session.send_text(person, id, room_id(), &Stamp { person, number, intended }.text(&self.plan))
             }
             Kind::Send | Kind::Recorded(..) => session.send(person, self.recorded_frame(person, id, &request)),
+            Kind::Reply(root) => {
+                session.send(person, self.reply_frame(Stamp { person, number, intended }, request_id(), room(), root))
+            }
+            Kind::Thread(root) => {
+                let request = ListThreadRequest { room: room(), root_seq: root.into(), ..Default::default() };
+                session.send(person, call(number, "MessageService/ListThread", &request))
+            }
             Kind::ReadMark(seq) => {
                 session.send(person, Frame::ReadMark(SetReadMark { request_id: request_id(), room: room(), seq }))
             }

@@ -49,7 +49,7 @@ impl Crowd {
     fn on_frame(&mut self, person: u32, frame: &wire::Frame, now: u64) -> Result<()> {
         self.note_frame(person, now);
         match frame.view() {
-            View::Event(event) => self.on_event(person, &event, now),
+            View::Event(event) => self.on_event(person, &event, frame.thread_seq(), now),
             View::Ack(ack) => self.on_success(person, ack.request as u32, ack.seq, &[], now)?,
             View::Other => match frame.decode()? {
                 Some(Frame::Welcome(welcome)) => {
@@ -93,9 +93,10 @@ impl Crowd {
         Ok(())
     }
 
-    fn on_event(&mut self, person: u32, event: &EventView, now: u64) {
-        let Some(follow) = self.follows.on_event(person, event, &mut self.recorder) else { return };
+    fn on_event(&mut self, person: u32, event: &EventView, thread_seq: u64, now: u64) {
+        let Some(follow) = self.follows.on_event(person, event, thread_seq, &mut self.recorder) else { return };
         let Some(stamp) = Stamp::read(event.text).filter(|_| event.kind == MESSAGE) else { return };
+        self.reply_targets[self.follows.room(follow) as usize].note(event.seq, thread_seq);
         let intended = self.start + stamp.intended;
         self.time_delivery(person, intended, event.time_us as u64, now);
         self.on_read(person, follow, intended, now);
@@ -108,9 +109,9 @@ impl Crowd {
             self.recorder.record(kind.operation(), between(intended, now), between(sent.unwrap_or(intended), now));
         }
         match kind {
-            Kind::Send => {
+            Kind::Send | Kind::Reply(_) => {
                 let seq = if self.is_web() { self.on_message_committed(person, room, body, now)? } else { seq };
-                self.receipts.push(Receipt { room, person, number, seq: NonZeroU64::new(seq) });
+                self.receipts.push(Receipt { room, person, number, thread: kind.thread(), seq: NonZeroU64::new(seq) });
             }
             Kind::Recorded(..) => self.on_recorded_reply(person, request, body, now)?,
             Kind::History(_) | Kind::Probe => {
@@ -121,7 +122,7 @@ impl Crowd {
                     self.follows.on_search_hit(person, &event.room, &mut self.recorder);
                 }
             }
-            Kind::Join | Kind::ReadMark(_) => {}
+            Kind::Join | Kind::ReadMark(_) | Kind::Thread(_) => {}
         }
         self.settle(person);
         Ok(())
@@ -162,7 +163,9 @@ impl Crowd {
             Kind::Join => {
                 bail!("{} cannot join room {}: {}", subject(person), self.follows.room_id(room), self.last_error)
             }
-            Kind::Send => self.receipts.push(Receipt { room, person, number, seq: None }),
+            Kind::Send | Kind::Reply(_) => {
+                self.receipts.push(Receipt { room, person, number, thread: kind.thread(), seq: None });
+            }
             _ => {}
         }
         self.requests.remove(&(person, number));

@@ -1,5 +1,7 @@
 //! `hansard load users`: simulated users, with the controller, workers and cluster as real processes.
 
+use std::path::Path;
+
 use serde_json::Value;
 
 use crate::harness::{Cluster, hansard};
@@ -60,6 +62,32 @@ fn load_scenario_loses_nothing_in_reconnect_storm_and_router_kill() {
     assert!(stderr.contains(" of 50 users "), "{stderr}");
     assert!(std::fs::read_to_string(dir.path().join("r.html")).unwrap().contains("<svg"));
     assert_eq!(std::fs::read_dir(dir.path().join("data/load")).unwrap().count(), 0, "the cluster's data is removed");
+}
+
+/// Runs `hansard load` in `dir`, and returns its exit status and its JSON output.
+fn load_json(dir: &Path, line: &str) -> (Option<i32>, Value) {
+    let output = hansard().arg("load").args(line.split(' ')).arg("--output=json").current_dir(dir).output().unwrap();
+    let json = serde_json::from_slice(&output.stdout).expect(&String::from_utf8_lossy(&output.stderr));
+    (output.status.code(), json)
+}
+
+#[test]
+fn load_scenario_with_direct_messages_threads_and_json_frames_loses_nothing() {
+    let scenario = r#"
+        count = 6
+        sockets = 6
+        duration = "2s"
+        frames = "json"
+        thresholds = ["send.count > 0", "search.count > 0", "errors.count == 0"]
+        rooms = [{ name = "open" }, { name = "direct", direct = true, per_person = 2 }]
+        habits = [{ think = "200ms", actions = { write = 2, reply = 4, thread = 2, search = 1, probe = 1 } }]
+        pace = { patience = "5m" }
+    "#;
+    let dir = tempfile::tempdir_in(env!("CARGO_TARGET_TMPDIR")).unwrap();
+    std::fs::write(dir.path().join("small.toml"), scenario).unwrap();
+    let (status, results) = load_json(dir.path(), "users --dev --nodes 1 --routers 1 --shards 2 --scenario small.toml");
+    assert_eq!(status, Some(0), "{} {}", results["failures"], results["correctness"]);
+    assert_eq!(results["totals"]["peak_sessions"]["on_sockets"], 6);
 }
 
 #[test]
