@@ -90,6 +90,7 @@ const EXAMPLES: &[(&str, &str)] = &[
     ("Start three simulated offices", "hansard dev --offices --data ./offices"),
     ("Isolate one office", "hansard dev partition bangalore --data ./offices"),
     ("Run simulated users against a development cluster", "hansard load users --dev"),
+    ("Find the largest number of active users", "hansard load users --dev --scenario peak-hour --find-limit"),
     ("Write the .proto files", "hansard proto export ./proto"),
     ("Install completions for Bash", "hansard completions bash > ~/.local/share/bash-completion/completions/hansard"),
 ];

@@ -64,6 +64,10 @@ impl Results {
         self.passed
     }
 
+    pub(crate) fn has_violations(&self) -> bool {
+        self.correctness.total() > 0
+    }
+
     pub fn json(&self) -> String {
         serde_json::to_string(self).expect("all keys are strings")
     }
@@ -73,10 +77,12 @@ impl Results {
         #[derive(Deserialize)]
         struct Header {
             format: u32,
+            steps: Option<serde::de::IgnoredAny>,
         }
         const NO_RESULTS: &str = "expected the output of `hansard load users --output json`";
-        let Header { format } = serde_json::from_str(json).context(NO_RESULTS)?;
+        let Header { format, steps } = serde_json::from_str(json).context(NO_RESULTS)?;
         ensure!(format == FORMAT, "these results have format {format}; use the version of hansard that wrote them");
+        ensure!(steps.is_none(), "this is the output of --find-limit; extract one run with `jq .held.results`");
         serde_json::from_str(json).context(NO_RESULTS)
     }
 

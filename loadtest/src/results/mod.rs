@@ -6,15 +6,18 @@
 
 mod collector;
 mod figures;
+mod gauges;
 mod histogram;
 mod html;
 mod interval;
+mod limit;
 mod live;
 mod monitor;
 mod progress;
 mod prometheus;
 mod recorder;
 mod rerender;
+mod saturation;
 mod servers;
 mod summary;
 #[cfg(test)]
@@ -24,10 +27,13 @@ mod timeline;
 mod units;
 
 pub use figures::{About, MarkKind, Results};
+pub(crate) use gauges::{Gauges, Utilisation};
 pub use interval::{Interval, Operation, Sessions, Violation};
+pub(crate) use limit::LimitSearch;
 pub use monitor::{Monitor, Setup};
 pub use recorder::Recorder;
 pub use rerender::ReportArgs;
 pub(crate) use rerender::rerender;
 pub use servers::{Role, Server};
 pub use threshold::Threshold;
+pub(crate) use units::parse_percent;

@@ -33,7 +33,7 @@ pub struct Server {
     pub role: Role,
     /// The process id, if the server runs on this machine.
     pub pid: Option<u32>,
-    /// The metrics URL, `http://host:port/metrics`. It is used if there is no `pid`.
+    /// The metrics URL, `http://host:port/metrics`. CPU and memory are read from it if there is no `pid`.
     pub metrics: Option<String>,
 }
 

@@ -1,4 +1,4 @@
-//! Formats figures for display.
+//! Formats figures for display, and parses percentages.
 
 /// Formats a number with up to three significant digits, without trailing zeros in the fraction.
 pub(super) fn short(value: f64) -> String {
@@ -56,6 +56,13 @@ pub(super) fn percent(share: f64) -> String {
         return format!("{} %", format!("{percent:.decimals$}").trim_end_matches('0'));
     }
     format!("{} %", short(percent))
+}
+
+/// Parses a percentage such as `10%`, and returns it as a fraction.
+pub(crate) fn parse_percent(text: &str) -> Result<f64, String> {
+    let percent = text.strip_suffix('%').and_then(|number| number.trim().parse::<f64>().ok());
+    let percent = percent.filter(|percent| (0.0..=1_000.0).contains(percent));
+    percent.map(|percent| percent / 100.0).ok_or_else(|| "expected 0% to 1000%, such as 10%".to_owned())
 }
 
 /// Rounds a figure to three decimals for JSON.

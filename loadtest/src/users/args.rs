@@ -8,11 +8,12 @@ use std::{
 use clap::{ArgGroup, Args, value_parser};
 
 use super::{link::Secret, scenario::Span};
-use crate::args::Output;
+use crate::{args::Output, results::parse_percent};
 
 /// The environment variable for the secret that the controller and the workers share.
 pub(super) const SECRET_VARIABLE: &str = "HANSARD_LOAD_SECRET";
 
+const LIMIT: &str = "Finding the limit";
 const DEV: &str = "Temporary cluster";
 const RUNNING: &str = "Existing load-test cluster";
 const WORKERS: &str = "Workers";
@@ -49,6 +50,17 @@ pub struct UsersArgs {
     /// Do not show progress.
     #[arg(long)]
     pub(super) quiet: bool,
+
+    /// Repeat the scenario with more users until it fails. Report the largest size that held, and what was saturated.
+    #[arg(long, help_heading = LIMIT)]
+    pub(super) find_limit: bool,
+    /// Largest number of users to try, on trunks and WebSockets together. Default: 100 times the first size.
+    #[arg(long, value_name = "N", requires = "find_limit", help_heading = LIMIT)]
+    pub(super) max_users: Option<u32>,
+    /// Stop when a size failed that is at most this much above a size that held.
+    #[arg(long, default_value = "10%", value_parser = parse_percent, value_name = "PERCENT")]
+    #[arg(requires = "find_limit", help_heading = LIMIT)]
+    pub(super) precision: f64,
 
     /// Start a temporary local cluster for this test, and stop it afterwards.
     #[arg(long, help_heading = DEV)]

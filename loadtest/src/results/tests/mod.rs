@@ -1,5 +1,6 @@
 //! Tests of the path from a worker's measurements to the verdict.
 
+mod limit;
 mod outputs;
 mod sample;
 

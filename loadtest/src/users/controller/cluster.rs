@@ -57,6 +57,7 @@ struct Process {
     in_dmz: bool,
     grpc: String,
     ws: String,
+    metrics: Option<String>,
     /// 0 while the process is down.
     pid: u32,
 }
@@ -156,8 +157,10 @@ impl Cluster {
         let Ready { routers, nodes, .. } = read_ready(path)?;
         let all =
             routers.into_iter().map(|one| (Role::Router, one)).chain(nodes.into_iter().map(|one| (Role::Node, one)));
-        let server =
-            |(role, Process { name, pid, .. })| Server { name, role, pid: (pid != 0).then_some(pid), metrics: None };
+        let server = |(role, Process { name, pid, metrics, .. })| {
+            let is_up = pid != 0;
+            Server { name, role, pid: is_up.then_some(pid), metrics: metrics.filter(|_| is_up) }
+        };
         Ok(all.map(server).collect())
     }
 

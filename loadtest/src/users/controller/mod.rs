@@ -4,10 +4,11 @@ mod cluster;
 mod external_users;
 mod hooks;
 mod hosts;
+mod limit;
 mod steps;
 mod team;
 
-use std::{io::Write, ops::Range};
+use std::{cell::Cell, fmt, io::Write, ops::Range};
 
 use anyhow::{Context, Result, bail, ensure};
 use cluster::Cluster;
@@ -26,7 +27,7 @@ use super::{
 use crate::{
     args::Output,
     dev::Dev,
-    results::{About, Monitor, Results, Setup},
+    results::{About, Monitor, Results, Setup, Utilisation},
 };
 
 /// Above this many users, the default scenario is `million-users`, because `office-day` costs far more per user.
@@ -42,6 +43,26 @@ struct Run<'a> {
     cluster: Cluster,
     /// The room numbers of each host, which is a user who creates and owns those rooms.
     shares: Vec<Range<u32>>,
+    /// Receives the utilisation during the measured phase. Only a search for the limit measures it.
+    utilisation: Option<Cell<Utilisation>>,
+}
+
+/// The measurements of a run that has started.
+struct Measured {
+    results: Results,
+    utilisation: Utilisation,
+    /// The error that aborted the run, if any.
+    completion: Result<()>,
+}
+
+/// The error for SIGINT and SIGTERM.
+#[derive(Debug)]
+struct Interrupted;
+
+impl fmt::Display for Interrupted {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str("interrupted")
+    }
 }
 
 /// The SIGINT and SIGTERM handlers.
@@ -53,8 +74,8 @@ impl Interrupts {
         let [interrupt, terminate] = &mut self.0;
         tokio::select! {
             outcome = work => outcome,
-            _ = interrupt.recv() => bail!("interrupted"),
-            _ = terminate.recv() => bail!("interrupted"),
+            _ = interrupt.recv() => bail!(Interrupted),
+            _ = terminate.recv() => bail!(Interrupted),
         }
     }
 }
@@ -69,8 +90,6 @@ pub(crate) async fn run(args: UsersArgs) -> Result<bool> {
         duration_us: args.duration.map(|duration| duration.0),
         ..Source::find(args.scenario.as_deref().unwrap_or(default_scenario))?
     };
-    let plan = Plan::new(source.read()?, args.seed);
-    let shares = hosts::assign_rooms(&plan)?;
     // Check the report path now, rather than fail after an hour-long run.
     if let Some(path) = &args.report {
         let folder = path.parent().filter(|folder| !folder.as_os_str().is_empty());
@@ -79,14 +98,34 @@ pub(crate) async fn run(args: UsersArgs) -> Result<bool> {
     }
 
     let mut interrupts = Interrupts([signal(SignalKind::interrupt())?, signal(SignalKind::terminate())?]);
-    let mut dev = args.dev.then(|| cluster::spawn_dev(&args, &plan.scenario)).transpose()?;
+    if args.find_limit {
+        return limit::find(&args, &source, &mut interrupts).await;
+    }
+    let conclude = |Measured { results, completion, .. }| {
+        let text = if args.output == Output::Json { results.json() } else { results.summary() };
+        publish(&text, Some(&results), &args)?;
+        completion.map(|()| results.passed())
+    };
+    run_once(&args, source, &mut interrupts, conclude).await
+}
+
+/// Runs the scenario, and passes its measurements to `conclude` before stopping a temporary cluster.
+async fn run_once<T>(
+    args: &UsersArgs,
+    source: Source,
+    interrupts: &mut Interrupts,
+    conclude: impl FnOnce(Measured) -> Result<T>,
+) -> Result<T> {
+    let plan = Plan::new(source.read()?, args.seed);
+    let shares = hosts::assign_rooms(&plan)?;
+    let mut dev = args.dev.then(|| cluster::spawn_dev(args, &plan.scenario)).transpose()?;
     let outcome = async {
         if let Some(dev) = &mut dev {
             interrupts.guard(dev.ready()).await?;
         }
-        let cluster = Cluster::find(&args, dev.as_ref())?;
-        let run = Run { plan: &plan, clock: Clock::new(), dev: dev.as_ref(), cluster, shares };
-        run.perform(&args, source, &mut interrupts).await
+        let (cluster, utilisation) = (Cluster::find(args, dev.as_ref())?, args.find_limit.then(Cell::default));
+        let run = Run { plan: &plan, clock: Clock::new(), dev: dev.as_ref(), cluster, shares, utilisation };
+        conclude(run.perform(args, source, interrupts).await?)
     };
     let outcome = outcome.await;
     if let Some(dev) = dev {
@@ -96,7 +135,7 @@ pub(crate) async fn run(args: UsersArgs) -> Result<bool> {
 }
 
 impl Run<'_> {
-    async fn perform(&self, args: &UsersArgs, source: Source, interrupts: &mut Interrupts) -> Result<bool> {
+    async fn perform(&self, args: &UsersArgs, source: Source, interrupts: &mut Interrupts) -> Result<Measured> {
         let scenario = &self.plan.scenario;
         hooks::check(scenario, &self.cluster, self.dev)?;
         let office_routers = self.cluster.office_routers(scenario)?;
@@ -131,14 +170,13 @@ impl Run<'_> {
         if scenario.frames == Frames::Json && scenario.sockets() == 0 {
             monitor.warn("No user sends JSON frames, because trunks carry protobuf. Set --sockets.");
         }
-        let outcome = interrupts.guard(steps::drive(self, &job, &mut team, &monitor)).await;
-        if let Err(error) = &outcome {
+        let completion = interrupts.guard(steps::drive(self, &job, &mut team, &monitor)).await;
+        if let Err(error) = &completion {
             monitor.fail(format!("the run was aborted before verification finished: {error:#}"));
         }
         let results = monitor.finish().await;
         team.shut_down().await;
-        publish(&results, args)?;
-        outcome.map(|()| results.passed())
+        Ok(Measured { results, utilisation: self.utilisation.as_ref().map(Cell::take).unwrap_or_default(), completion })
     }
 
     async fn connect_workers(&self, args: &UsersArgs) -> Result<Team> {
@@ -180,11 +218,11 @@ impl Run<'_> {
     }
 }
 
-fn publish(results: &Results, args: &UsersArgs) -> Result<()> {
-    let written = args.report.as_ref().map(|path| {
+/// Prints `text`, and writes the HTML report of `results` if one was requested.
+fn publish(text: &str, results: Option<&Results>, args: &UsersArgs) -> Result<()> {
+    let written = args.report.as_ref().zip(results).map(|(path, results)| {
         std::fs::write(path, results.html()).with_context(|| format!("cannot write the report {}", path.display()))
     });
-    let text = if args.output == Output::Json { results.json() } else { results.summary() };
     writeln!(std::io::stdout(), "{}", text.trim_end())?;
     written.unwrap_or(Ok(()))
 }

@@ -7,7 +7,7 @@ use tokio::{sync::mpsc, time::sleep};
 
 use super::{Run, external_users, hooks, hosts::Hosts, team::Team};
 use crate::{
-    results::{MarkKind, Monitor, Recorder, Sessions},
+    results::{Gauges, MarkKind, Monitor, Recorder, Sessions},
     users::{
         checker::{Findings, Receipt},
         clock::between,
@@ -72,7 +72,7 @@ struct Steps<'a> {
 
 impl Steps<'_> {
     async fn run_all(&mut self, job: &Job, receipts: &Receipts) -> Result<()> {
-        let (&Run { plan, clock, dev, ref cluster, ref shares }, monitor) = (self.run, self.monitor);
+        let (&Run { plan, clock, dev, ref cluster, ref shares, ref utilisation }, monitor) = (self.run, self.monitor);
         let [rooms, join, follow, play, check] = PHASES;
         monitor.phase(rooms, false);
         let mut hosts = Hosts::prepare(plan, shares.clone(), &cluster.access, job.run, monitor).await?;
@@ -93,6 +93,7 @@ impl Steps<'_> {
         self.team.send_rooms(&hosts.rooms).await?;
         self.run_step(Step::Follow).await?;
 
+        let before = if utilisation.is_some() { Some(Gauges::read(&cluster.servers()?).await) } else { None };
         monitor.phase(play, true);
         let start = clock.now() + HEAD_START_US + u64::from(plan.scenario.people() / PEOPLE_PER_US);
         monitor.expect_end_in(between(clock.now(), start + plan.scenario.duration.0));
@@ -100,6 +101,9 @@ impl Steps<'_> {
         let playing = async { self.run_step(Step::Run(start)).await.map(|tally| (tally.unanswered, clock.now())) };
         let (unanswered, end) = tokio::join!(playing, hooks).0?;
         monitor.was_active_for(between(start, end));
+        if let Some((utilisation, before)) = utilisation.as_ref().zip(before) {
+            utilisation.set(Gauges::read(&cluster.servers()?).await.since(&before));
+        }
         if unanswered > 0 {
             monitor.fail(format!("{unanswered} requests received no response"));
         }

@@ -78,7 +78,7 @@ impl Plan {
     /// Returns the subject of a user's account. An account keeps its zone across runs, so external users get separate
     /// accounts.
     pub(crate) fn account(&self, person: u32) -> String {
-        subject(person) + if self.is_external(person) { "-outside" } else { "" }
+        subject(person) + &self.scenario.account_suffix + if self.is_external(person) { "-outside" } else { "" }
     }
 
     pub(crate) fn habit(&self, person: u32) -> &Habit {

@@ -10,6 +10,7 @@ use std::path::Path;
 use anyhow::{Context, Result, bail};
 use serde::{Deserialize, Serialize};
 pub(crate) use units::{Fraction, Moment, SECOND, Span, TimeOfDay, Weight};
+pub(crate) use validate::MAX_USERS;
 
 use crate::results::Threshold;
 
@@ -38,6 +39,8 @@ pub(crate) struct Source {
     pub(crate) count: Option<u32>,
     pub(crate) sockets: Option<u32>,
     pub(crate) duration_us: Option<u64>,
+    /// Appended to the users' subjects, to give a run accounts of its own.
+    pub(crate) account_suffix: String,
 }
 
 impl Source {
@@ -71,6 +74,7 @@ impl Source {
             }
             scenario.sockets = self.sockets.or(scenario.sockets);
             scenario.duration = self.duration_us.map_or(scenario.duration, Span);
+            scenario.account_suffix.clone_from(&self.account_suffix);
             validate::check(&scenario)?;
             Ok(scenario)
         };
@@ -115,6 +119,8 @@ pub(crate) struct Scenario {
     pub(crate) hooks: Vec<Hook>,
     #[serde(default)]
     pub(crate) thresholds: Vec<Threshold>,
+    #[serde(skip)]
+    pub(crate) account_suffix: String,
 }
 
 /// The program that simulated users imitate.

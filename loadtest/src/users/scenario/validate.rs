@@ -5,7 +5,7 @@ use anyhow::{Context, Result, ensure};
 use super::{Day, Habit, Moment, PHASES, RoomGroup, SECOND, Scenario, Span, Zone};
 use crate::users::{plan::MAX_ROOM_MEMBERS, text};
 
-const MAX_USERS: u32 = 50_000_000;
+pub(crate) const MAX_USERS: u32 = 50_000_000;
 /// The maximum number of rooms per user, which is the number of cursors that a hello frame can resume.
 const MAX_ROOMS_PER_USER: u64 = 1_000;
 /// The maximum number of memberships in a run, which are indexed with 32 bits.

@@ -2,7 +2,7 @@
 
 use std::path::Path;
 
-use serde_json::Value;
+use serde_json::{Value, json};
 
 use crate::harness::{Cluster, hansard};
 
@@ -88,6 +88,24 @@ fn load_scenario_with_direct_messages_threads_and_json_frames_loses_nothing() {
     let (status, results) = load_json(dir.path(), "users --dev --nodes 1 --routers 1 --shards 2 --scenario small.toml");
     assert_eq!(status, Some(0), "{} {}", results["failures"], results["correctness"]);
     assert_eq!(results["totals"]["peak_sessions"]["on_sockets"], 6);
+}
+
+#[test]
+fn limit_search_reports_the_last_size_that_held() {
+    let scenario = r#"
+        count = 4
+        duration = "1s"
+        thresholds = ["sessions.peak < 6"]
+        rooms = [{ speak_every = "50%" }]
+        pace = { patience = "5m" }
+    "#;
+    let dir = tempfile::tempdir_in(env!("CARGO_TARGET_TMPDIR")).unwrap();
+    std::fs::write(dir.path().join("small.toml"), scenario).unwrap();
+    let line = "users --dev --nodes 1 --routers 1 --shards 1 --scenario small.toml --find-limit --precision 100%";
+    let (status, search) = load_json(dir.path(), line);
+    assert!(status == Some(0) && search["outcome"] == "limit_found", "{}", search["steps"]);
+    assert!(search["held"]["users"] == 4 && search["failed"]["users"] == 8, "{}", search["steps"]);
+    assert_eq!(search["failed"]["not_measured"], json!(["memory pressure", "the network"]));
 }
 
 #[test]
