@@ -44,6 +44,8 @@ pub enum LoadCommand {
     Worker(crate::users::WorkerArgs),
     /// Generate an HTML report from the JSON results of `load users`.
     Report(crate::results::ReportArgs),
+    /// Compare the JSON results of two `load users` runs, and fail if the second is worse.
+    Compare(crate::results::CompareArgs),
 }
 
 /// Hides the options that select an existing cluster, for tests that require `--dev`.

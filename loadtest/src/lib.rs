@@ -65,6 +65,7 @@ pub fn run(command: LoadCommand) -> Result<bool> {
             LoadCommand::Scenario(args) => users::print_scenario(&args).map(|()| true),
             LoadCommand::Worker(args) => users::work(args).await.map(|()| true),
             LoadCommand::Report(args) => results::rerender(&args).map(|()| true),
+            LoadCommand::Compare(args) => results::compare(&args),
         }
     })
 }

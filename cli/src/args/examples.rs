@@ -91,6 +91,7 @@ const EXAMPLES: &[(&str, &str)] = &[
     ("Isolate one office", "hansard dev partition bangalore --data ./offices"),
     ("Run simulated users against a development cluster", "hansard load users --dev"),
     ("Find the largest number of active users", "hansard load users --dev --scenario peak-hour --find-limit"),
+    ("Fail if a run is over 10% worse than an earlier one", "hansard load compare old.json new.json --tolerance 10%"),
     ("Write the .proto files", "hansard proto export ./proto"),
     ("Install completions for Bash", "hansard completions bash > ~/.local/share/bash-completion/completions/hansard"),
 ];

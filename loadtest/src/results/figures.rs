@@ -1,7 +1,7 @@
 //! The results of a run, as serialised to JSON. The field names are stable, and documented in
 //! docs/load-test/results.md.
 
-use std::{cmp::Reverse, collections::BTreeMap};
+use std::{cmp::Reverse, collections::BTreeMap, path::Path};
 
 use anyhow::{Context, Result, ensure};
 use serde::{Deserialize, Serialize};
@@ -70,6 +70,12 @@ impl Results {
 
     pub fn json(&self) -> String {
         serde_json::to_string(self).expect("all keys are strings")
+    }
+
+    /// Reads a file with the output of [`Self::json`].
+    pub(super) fn read(path: &Path) -> Result<Self> {
+        let read = || Self::from_json(&std::fs::read_to_string(path)?);
+        read().with_context(|| format!("cannot read {}", path.display()))
     }
 
     /// Parses the output of [`Self::json`].

@@ -5,6 +5,8 @@
 //! Prometheus metrics. It finally produces the [`Results`]: the verdict, a summary, JSON and an HTML page.
 
 mod collector;
+mod comparability;
+mod compare;
 mod figures;
 mod gauges;
 mod histogram;
@@ -26,6 +28,7 @@ mod threshold;
 mod timeline;
 mod units;
 
+pub(crate) use compare::{CompareArgs, compare};
 pub use figures::{About, MarkKind, Results};
 pub(crate) use gauges::{Gauges, Utilisation};
 pub use interval::{Interval, Operation, Sessions, Violation};

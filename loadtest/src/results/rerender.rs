@@ -20,9 +20,7 @@ pub struct ReportArgs {
 
 /// Writes the HTML report. Succeeds even if the run failed.
 pub(crate) fn rerender(args: &ReportArgs) -> Result<()> {
-    let unreadable = || format!("cannot read {}", args.results.display());
-    let json = fs::read_to_string(&args.results).with_context(unreadable)?;
-    let results = Results::from_json(&json).with_context(unreadable)?;
+    let results = Results::read(&args.results)?;
     let page = args.report.clone().unwrap_or_else(|| args.results.with_extension("html"));
     ensure!(page != args.results, "the report would overwrite the results file; set --report to a different file");
     fs::write(&page, results.html()).with_context(|| format!("cannot write {}", page.display()))?;

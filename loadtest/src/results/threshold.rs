@@ -29,7 +29,7 @@ pub struct Threshold {
 }
 
 #[derive(Clone, Copy, Debug, PartialEq)]
-enum Metric {
+pub(super) enum Metric {
     /// A latency or service time: the percentile `percent`, or the mean if that is `None`.
     Time {
         operation: Operation,
@@ -97,7 +97,7 @@ impl Unit {
 }
 
 impl Metric {
-    fn parse(name: &str) -> Result<Self, String> {
+    pub(super) fn parse(name: &str) -> Result<Self, String> {
         let (first, rest) = name.split_once('.').unwrap_or((name, ""));
         if let Some(operation) = Operation::ALL.into_iter().find(|operation| operation.name() == first) {
             return Self::of_operation(operation, rest).ok_or_else(|| {
@@ -146,8 +146,12 @@ impl Metric {
         }
     }
 
+    pub(super) fn show(self, value: f64) -> String {
+        self.unit().show(value)
+    }
+
     /// Returns the metric's value, or `None` if it was not measured.
-    fn value(self, totals: &Totals, costs: &Costs) -> Option<f64> {
+    pub(super) fn value(self, totals: &Totals, costs: &Costs) -> Option<f64> {
         match self {
             Self::Time { operation, service, percent } => {
                 let figures = totals.operations.get(&operation)?;
@@ -191,7 +195,7 @@ impl Threshold {
             Comparison::AtLeast => value >= self.limit,
             Comparison::Above => value > self.limit,
         });
-        let measured = value.map_or("not measured".to_owned(), |value| self.metric.unit().show(value));
+        let measured = value.map_or("not measured".to_owned(), |value| self.metric.show(value));
         ThresholdVerdict { threshold: self.text.clone(), passed, value, limit: self.limit, measured }
     }
 

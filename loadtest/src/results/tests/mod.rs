@@ -1,5 +1,6 @@
 //! Tests of the path from a worker's measurements to the verdict.
 
+mod compare;
 mod limit;
 mod outputs;
 mod sample;

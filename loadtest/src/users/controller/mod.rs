@@ -143,7 +143,7 @@ impl Run<'_> {
         let mut team = interrupts.guard(self.connect_workers(args)).await?;
 
         let setup = Setup {
-            about: self.about(&source, &team),
+            about: self.about(args, &source, &team),
             thresholds: scenario.thresholds.clone(),
             servers: self.cluster.servers()?,
             prometheus: args.prometheus,
@@ -192,7 +192,7 @@ impl Run<'_> {
         Team::connect(args, local, &capacity::loopback_sources(sockets_on_loopback), self.clock).await
     }
 
-    fn about(&self, source: &Source, team: &Team) -> About {
+    fn about(&self, args: &UsersArgs, source: &Source, team: &Team) -> About {
         let Plan { scenario, rooms, seed, .. } = self.plan;
         let sizes = || (0..rooms.count()).map(|room| rooms.size(room));
         let (largest, memberships) = (sizes().max().unwrap_or(0), sizes().map(u64::from).sum::<u64>());
@@ -208,12 +208,13 @@ impl Run<'_> {
             ("workers", team.members.len().to_string()),
             ("workers' clocks", format!("corrected by up to {corrected:.2} ms, to within {uncertainty:.2} ms")),
         ];
+        let shards = self.dev.map(|_| ("shards", args.shards.to_string()));
         About {
             scenario: source.name.clone(),
             description: scenario.description.clone(),
             definition: source.text.clone(),
             seed: *seed,
-            facts: facts.map(|(name, fact)| (name.to_owned(), fact)).into(),
+            facts: facts.into_iter().chain(shards).map(|(name, fact)| (name.to_owned(), fact)).collect(),
         }
     }
 }

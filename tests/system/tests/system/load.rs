@@ -106,6 +106,12 @@ fn limit_search_reports_the_last_size_that_held() {
     assert!(status == Some(0) && search["outcome"] == "limit_found", "{}", search["steps"]);
     assert!(search["held"]["users"] == 4 && search["failed"]["users"] == 8, "{}", search["steps"]);
     assert_eq!(search["failed"]["not_measured"], json!(["memory pressure", "the network"]));
+
+    for name in ["held", "failed"] {
+        std::fs::write(dir.path().join(name), search[name]["results"].to_string()).unwrap();
+    }
+    assert_eq!(load_json(dir.path(), "compare held held").0, Some(0));
+    assert_eq!(load_json(dir.path(), "compare held failed --force").0, Some(99));
 }
 
 #[test]
