@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use futures_util::stream::{self, FuturesUnordered, StreamExt, TryStreamExt};
 use hansard_domain::meta::deferred::LOCKED_OUT;
-use hansard_domain::meta::{revoked_token, was_revoked};
+use hansard_domain::meta::was_revoked;
 use hansard_domain::read::scheduled::{SendRequest, due_timers, send_request};
 use hansard_domain::{Outcome, PersonId, Refusal, RoomId, ShardId, Task, Timer, TokenHash};
 use hansard_proto::cluster::v1::{OwnNews, own_news::What};
@@ -104,8 +104,7 @@ async fn send(node: &Node, shard: &ShardHandle, message: SendRequest) -> Result<
 
 /// Whether a token was revoked in `meta`, or in this office while it is isolated.
 fn is_revoked(node: &Node, token: TokenHash) -> Result<bool, ProposeError> {
-    let deferred = node.deferrals.waiting();
-    if deferred.commands.iter().any(|command| revoked_token(command.request, &command.action) == Some(token)) {
+    if node.deferrals.waiting().cancels_schedules_of(token) {
         return Ok(true);
     }
     let meta = node.member.host.meta().ok_or(ProposeError::NotLeader { leader: None })?;

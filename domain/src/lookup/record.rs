@@ -172,7 +172,7 @@ pub(super) fn load<R: Rows>(
 }
 
 /// Returns the locations of up to `limit` entries, starting at the index `from`.
-pub(super) fn locations<R: Rows>(rows: &R, from: u64, limit: usize) -> Result<Vec<Recorded>, R::Error> {
+pub(crate) fn locations<R: Rows>(rows: &R, from: u64, limit: usize) -> Result<Vec<Recorded>, R::Error> {
     let mut found = Vec::new();
     rows.scan(Table::Record, &from.to_be_bytes(), &keys::end_of(&[]), false, &mut |key, value| {
         let last = u64::from_be_bytes(key.try_into().expect("record keys are indexes"));

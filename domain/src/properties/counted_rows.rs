@@ -7,17 +7,17 @@ use bytes::Bytes;
 
 use crate::store::rows::{MemRows, Rows, Table};
 
-pub(super) struct CountedRows<'a> {
+pub(crate) struct CountedRows<'a> {
     rows: &'a MemRows,
     /// An index that appears to be incomplete.
     hidden: Option<Table>,
     /// Lookups, scans and scanned rows.
-    pub(super) reads: Cell<usize>,
-    pub(super) bytes: Cell<usize>,
+    pub(crate) reads: Cell<usize>,
+    pub(crate) bytes: Cell<usize>,
 }
 
 impl<'a> CountedRows<'a> {
-    pub(super) fn new(rows: &'a MemRows, hidden: Option<Table>) -> Self {
+    pub(crate) fn new(rows: &'a MemRows, hidden: Option<Table>) -> Self {
         Self { rows, hidden, reads: Cell::new(0), bytes: Cell::new(0) }
     }
 

@@ -2,7 +2,7 @@
 
 mod branches;
 mod codecs;
-mod counted_rows;
+pub(crate) mod counted_rows;
 mod determinism;
 mod empty_entries;
 mod entry_index;

@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use hansard_domain::hook::{Hook, HookKind};
 use hansard_domain::meta::compliance::policy::{HookTarget, Policy};
-use hansard_domain::meta::deferred::LOCKED_OUT;
+use hansard_domain::meta::deferred::{LOCKED_OUT, Queue};
 use hansard_domain::meta::identity::Attribute;
 use hansard_domain::meta::{self, MetaView, PersonView};
 use hansard_domain::{PersonId, ShardId, read};
@@ -13,7 +13,7 @@ use hansard_proto::v1::HookState;
 use hansard_storage::{ShardRows, StoreError};
 
 use crate::member::ClusterMember;
-use crate::office::{Deferrals, DeferredCommands};
+use crate::office::Deferrals;
 use crate::shard::ReadError;
 
 /// This node's current knowledge of accounts and the policy. It needs no leader of `meta`, so webhooks keep working in
@@ -21,7 +21,7 @@ use crate::shard::ReadError;
 pub(crate) struct HookAccess {
     meta: ShardRows,
     view: Arc<MetaView>,
-    deferred: Arc<DeferredCommands>,
+    deferred: Arc<Queue>,
     pub(super) now_us: i64,
 }
 

@@ -1,14 +1,13 @@
 //! Sends every linked router the directory (placement, leaders, revocations): first in full, then each change.
 
-use std::{
-    collections::BTreeMap,
-    sync::{Arc, atomic::Ordering},
-    time::Duration,
-};
+use std::{collections::BTreeMap, sync::Arc, time::Duration};
 
-use hansard_domain::{ShardId, meta::MetaView};
+use hansard_domain::{
+    ShardId,
+    meta::{MetaView, deferred::Queue},
+};
 use hansard_proto::{
-    cluster::v1::{Directory, Leader, LinkHello, OfficeNews, OfficeRevocations},
+    cluster::v1::{Directory, Leader, LinkHello, OfficeNews},
     convert::bytes,
 };
 use tokio::{sync::Notify, time::Instant};
@@ -123,24 +122,20 @@ impl DirectoryHub {
         self.broadcast_at(&view, &Directory { revision: view.revision, fresh: true, ..Directory::default() });
     }
 
-    /// Sends the office's status to the routers of this node's site. Routers that do not have the version `changed_us`
-    /// of the office's revocations also receive those. Both are sent after all revocations from `meta`.
+    /// Sends the office's status to the routers of this node's site, with the changes to the revocations in the queue
+    /// of the office's first shard. Both are sent after all revocations from `meta`.
     pub(crate) fn send_office_status(
         &self,
         node: &ClusterMember,
         update: Option<OfficeNews>,
-        changed_us: i64,
-        revoked: impl Fn() -> OfficeRevocations,
+        shard: ShardId,
+        queue: &Arc<Queue>,
     ) {
         let Some(view) = node.view() else { return };
         self.applied(view);
         let _state = self.state.lock();
         for link in self.links.all().into_iter().filter(|link| link.site == node.local.site) {
-            let is_new = link.office_revoked_us.swap(changed_us, Ordering::Relaxed) != changed_us;
-            if is_new || update.is_some() {
-                let (office, office_revoked) = (update.clone(), is_new.then(&revoked));
-                link.outbox.directory(Directory { office, office_revoked, ..Directory::default() });
-            }
+            link.outbox.office(update.clone(), shard, queue, link.accepts_office_changes);
         }
     }
 

@@ -5,7 +5,7 @@ use std::{
     collections::{BTreeMap, BTreeSet},
     sync::{
         Arc,
-        atomic::{AtomicI64, AtomicU64, Ordering},
+        atomic::{AtomicU64, Ordering},
     },
 };
 
@@ -40,8 +40,8 @@ pub(crate) struct Link {
     /// The queue of messages to the router.
     pub(crate) outbox: Arc<Outbox>,
     pub(crate) feed: Arc<LinkFeed>,
-    /// The change time of the office revocations that were last sent on this link, in microseconds UTC.
-    pub(super) office_revoked_us: AtomicI64,
+    /// Whether the router accepts the changes to its office's revocations, instead of the whole list.
+    pub(super) accepts_office_changes: bool,
 }
 
 /// All open links, and the presence that they have reported.
@@ -74,7 +74,7 @@ impl Links {
             knows_added_shards: hello.knows_added_shards,
             outbox: outbox.clone(),
             feed: LinkFeed::new(id, outbox),
-            office_revoked_us: AtomicI64::new(0),
+            accepts_office_changes: hello.accepts_office_changes,
         });
         let mut state = self.state.lock();
         if state.links.len() >= MAX_LINKS {

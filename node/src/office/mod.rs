@@ -5,13 +5,9 @@
 pub(crate) mod rejoin;
 pub(crate) mod updates;
 
-use std::{collections::BTreeMap, sync::Arc, time::Duration};
+use std::{sync::Arc, time::Duration};
 
-use hansard_domain::{
-    CredentialId, PersonId, ShardId,
-    meta::deferred::{self, Deferred, Revocations},
-    office,
-};
+use hansard_domain::{ShardId, meta::deferred::Queue, office};
 use hansard_storage::StoreError;
 use tokio::sync::Notify;
 
@@ -24,7 +20,9 @@ use crate::{
 /// A cache of the deferred `meta` commands in the first shard of this node's office, as applied by the local replica.
 #[derive(Default)]
 pub(crate) struct Deferrals {
-    waiting: Mutex<Arc<DeferredCommands>>,
+    waiting: Mutex<Arc<Queue>>,
+    /// Held during a refresh, so that an older queue never replaces a newer one. Readers do not wait for it.
+    refresh_lock: Mutex<()>,
     /// Held while a command is validated and proposed, because each command is validated against all deferred commands
     /// before it.
     pub(crate) propose_lock: tokio::sync::Mutex<()>,
@@ -32,45 +30,20 @@ pub(crate) struct Deferrals {
     pub(crate) changed: Notify,
 }
 
-#[derive(Default)]
-pub(crate) struct DeferredCommands {
-    changed_us: i64,
-    /// The commands, oldest first.
-    pub(crate) commands: Vec<Deferred>,
-    /// The index in `commands` of the command that starts each session.
-    pub(crate) sessions: BTreeMap<CredentialId, usize>,
-    revoked: Revocations,
-}
-
-impl DeferredCommands {
-    /// Returns the epoch below which the office has revoked a user's sessions.
-    pub(crate) fn epoch_of(&self, person: PersonId) -> u64 {
-        self.revoked.people.get(&person).map_or(0, |revoked| revoked.epoch)
-    }
-
-    pub(crate) fn is_revoked(&self, id: CredentialId) -> bool {
-        self.revoked.tokens.contains(&id.to_string())
-    }
-}
-
 impl Deferrals {
     /// Returns the snapshot from the last refresh.
-    pub(crate) fn waiting(&self) -> Arc<DeferredCommands> {
+    pub(crate) fn waiting(&self) -> Arc<Queue> {
         self.waiting.lock().clone()
     }
 
-    /// Reloads the snapshot from the first shard's rows if they have changed, and returns it.
-    pub(crate) fn refresh(&self, first: &ShardHandle) -> Result<Arc<DeferredCommands>, StoreError> {
+    /// Applies the changes in the first shard's rows to the snapshot, and returns it.
+    pub(crate) fn refresh(&self, first: &ShardHandle) -> Result<Arc<Queue>, StoreError> {
+        let _turn = self.refresh_lock.lock();
         let (rows, known) = (first.rows(), self.waiting());
-        // Read the change time before the commands, so that the next call detects a change in between.
-        let changed_us = deferred::head(&rows)?.changed_us;
-        if changed_us == known.changed_us {
+        if known.is_current(&rows, first.id())? {
             return Ok(known);
         }
-        let commands = deferred::all(&rows)?;
-        let sessions = commands.iter().enumerate().filter_map(|(at, one)| Some((one.session()?.0, at))).collect();
-        let waiting =
-            Arc::new(DeferredCommands { changed_us, sessions, revoked: Revocations::of(&commands), commands });
+        let waiting = Arc::new(known.update(&rows.view()?, first.id())?);
         *self.waiting.lock() = waiting.clone();
         Ok(waiting)
     }

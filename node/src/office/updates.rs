@@ -2,17 +2,12 @@
 
 use std::time::Duration;
 
-use hansard_domain::ShardId;
-use hansard_proto::{
-    cluster::v1::{OfficeNews, OfficeRevocations},
-    convert::bytes,
-};
+use hansard_proto::{cluster::v1::OfficeNews, convert::bytes};
 
-use super::{Deferrals, DeferredCommands, acting_for_meta, first_shard};
+use super::{Deferrals, acting_for_meta, first_shard};
 use crate::{
     links::{DirectoryHub, directory::HEARTBEAT},
     member::ClusterMember,
-    outbox::directory_updates::{revoked_person, revoked_token},
 };
 
 /// The timeout for the quorum, which is inside the office, to confirm its leader.
@@ -37,7 +32,7 @@ async fn notify_routers(node: &ClusterMember, deferrals: &Deferrals, directory: 
         return None;
     }
     let mut update = None;
-    if acting_for_meta(node).is_some() || !waiting.commands.is_empty() {
+    if acting_for_meta(node).is_some() || !waiting.is_empty() {
         // Confirm leadership first, because a deposed leader could send a list that lacks the newest revocations.
         tokio::time::timeout(CONFIRM_TIMEOUT, first.read_index()).await.ok()?.ok()?;
         waiting = deferrals.refresh(&first).ok()?;
@@ -52,12 +47,6 @@ async fn notify_routers(node: &ClusterMember, deferrals: &Deferrals, directory: 
             None => OfficeNews { shard, ..OfficeNews::default() },
         });
     }
-    directory.send_office_status(node, update, waiting.changed_us, || revocations(first.id(), &waiting));
+    directory.send_office_status(node, update, first.id(), &waiting);
     Some(())
-}
-
-fn revocations(shard: ShardId, waiting: &DeferredCommands) -> OfficeRevocations {
-    let tokens = waiting.revoked.tokens.iter().map(|token| revoked_token(token, 0));
-    let people = waiting.revoked.people.iter().map(|(person, epoch)| revoked_person(*person, *epoch));
-    OfficeRevocations { shard: bytes(shard), changed_us: waiting.changed_us, revoked: tokens.chain(people).collect() }
 }

@@ -2,6 +2,7 @@
 //! link's writer.
 
 pub(crate) mod directory_updates;
+mod office_revocations;
 mod pending_directory;
 
 use std::{

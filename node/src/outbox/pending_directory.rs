@@ -12,7 +12,7 @@ use hansard_domain::{
 use hansard_proto::cluster::v1::{Directory, Revocation};
 use prost::Message;
 
-use super::directory_updates;
+use super::{directory_updates, office_revocations::PendingOfficeRevocations};
 
 /// The maximum bytes of revocations in one message. The rest of a response is small, so the total stays below gRPC's
 /// limit of 4 MiB.
@@ -29,6 +29,7 @@ pub(super) struct PendingDirectory {
     /// Once `unsent` is drained, the router has all revocations up to this revision. `None` until it has reported one.
     revision: Option<u64>,
     unsent: Option<Box<dyn Iterator<Item = Revocation> + Send>>,
+    pub(super) office_revoked: PendingOfficeRevocations,
     /// All other changes, merged into one update.
     update: Option<Directory>,
 }
@@ -49,6 +50,10 @@ impl PendingDirectory {
     }
 
     pub(super) fn add(&mut self, update: Directory) {
+        if update.placement.is_some() {
+            // A router discards its office's revocations if their shard has lost its home office.
+            self.office_revoked.start_over();
+        }
         let Some(waiting) = &mut self.update else {
             self.update = Some(update);
             return;
@@ -67,7 +72,6 @@ impl PendingDirectory {
             waiting.notice = update.notice;
         }
         waiting.office = update.office.or(waiting.office.take());
-        waiting.office_revoked = update.office_revoked.or(waiting.office_revoked.take());
         if !update.routers.is_empty() {
             waiting.routers = update.routers;
             waiting.ws_routers = update.ws_routers;
@@ -86,7 +90,8 @@ impl PendingDirectory {
             revoked.push(next);
         }
         if bytes < PART_BYTES && self.revision.is_some() {
-            return self.update.take().map(|update| Directory { revoked, ..update });
+            let office_revoked = self.office_revoked.take();
+            return self.update.take().map(|update| Directory { revoked, office_revoked, ..update });
         }
         // Leader changes do not wait for the revocations, because calls are waiting for them.
         let leaders = std::mem::take(&mut self.update.as_mut()?.leaders);

@@ -4,13 +4,16 @@ use std::sync::Arc;
 
 use hansard_domain::{
     PersonId, Refusal,
-    meta::{MetaView, deferred::LOCKED_OUT},
+    meta::{
+        MetaView,
+        deferred::{LOCKED_OUT, Queue},
+    },
 };
 use hansard_proto::{cluster::v1 as wire, convert::id_of_bytes, reason, rpc::Status, status};
 use tonic::Code;
 
 use super::refusals;
-use crate::{office::DeferredCommands, state::Node};
+use crate::state::Node;
 
 /// The caller, checked against the revocation epochs in `meta`.
 #[derive(Clone, Copy, Debug)]
@@ -55,12 +58,7 @@ pub(super) fn check(node: &Node, principal: &wire::Principal, view: &MetaView) -
     Ok(Principal { person, operator: principal.operator, provision: principal.provision, is_restricted: false })
 }
 
-pub(super) fn check_person(
-    person: PersonId,
-    epoch: u64,
-    view: &MetaView,
-    deferred: &DeferredCommands,
-) -> Result<(), Status> {
+pub(super) fn check_person(person: PersonId, epoch: u64, view: &MetaView, deferred: &Queue) -> Result<(), Status> {
     if person == PersonId::SYSTEM {
         return Err(crate::error::invalid("the system user cannot be a principal"));
     }

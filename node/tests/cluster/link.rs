@@ -73,6 +73,7 @@ impl Link {
             // Other routers behave like those of release 0.3.
             requests_revocations: router == SELECTIVE,
             declares_interest: router == SELECTIVE,
+            accepts_office_changes: router == SELECTIVE,
             knows_added_shards: true,
             newest_level: hansard_domain::level::NEWEST,
         };

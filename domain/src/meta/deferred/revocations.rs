@@ -1,7 +1,5 @@
 //! The effect of deferred commands on the tokens and credentials of an isolated office.
 
-use std::collections::BTreeMap;
-
 use sha2::{Digest, Sha256};
 
 use super::rows::Deferred;
@@ -14,44 +12,37 @@ use crate::meta::model::credential::Credential;
 use crate::meta::view::PersonEpoch;
 use crate::store::rows::Rows;
 
-/// The tokens and users that deferred commands have revoked.
-#[derive(Clone, Default, PartialEq, Eq, Debug)]
-pub struct Revocations {
-    pub tokens: Vec<String>,
-    /// The new epoch of each revoked user. A suspended user's epoch is [`LOCKED_OUT`].
-    pub people: BTreeMap<PersonId, PersonEpoch>,
+/// The token or user that a deferred command revokes.
+#[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Debug)]
+pub enum Subject {
+    Token(String),
+    Person(PersonId),
 }
 
 /// The epoch of a user whom an isolated office has suspended. No session has it, so all their sessions are rejected.
 pub const LOCKED_OUT: u64 = u64::MAX;
 
-impl Revocations {
-    /// Collects the revocations from commands that are in the order of their acceptance.
-    pub fn of(waiting: &[Deferred]) -> Self {
-        let mut revoked = Self::default();
-        for deferred in waiting {
-            let (person, is_suspension) = match &deferred.action {
-                MetaAction::RevokeToken { token, .. } => {
-                    revoked.tokens.push(token.clone());
-                    continue;
-                }
-                MetaAction::Account(AccountAction::EndCredential(id)) => {
-                    revoked.tokens.push(id.to_string());
-                    continue;
-                }
-                MetaAction::RevokePerson { person, .. } => (*person, false),
-                MetaAction::Account(AccountAction::ChangeAccount { person, .. }) => (*person, true),
-                _ => continue,
-            };
-            let entry = revoked.people.entry(person).or_default();
-            entry.epoch = if is_suspension { LOCKED_OUT } else { entry.epoch.max(deferred.epoch).saturating_add(1) };
-            entry.not_before_s = deferred.time_us.div_euclid(1_000_000) + 1;
-        }
-        revoked
-    }
-}
-
 impl Deferred {
+    pub(super) fn subject(&self) -> Option<Subject> {
+        match &self.action {
+            MetaAction::RevokeToken { token, .. } => Some(Subject::Token(token.clone())),
+            MetaAction::Account(AccountAction::EndCredential(id)) => Some(Subject::Token(id.to_string())),
+            MetaAction::RevokePerson { person, .. }
+            | MetaAction::Account(AccountAction::ChangeAccount { person, .. }) => Some(Subject::Person(*person)),
+            _ => None,
+        }
+    }
+
+    /// Returns the epoch that the command gives its subject, after earlier commands have given it `before`.
+    pub(super) fn epoch_after(&self, before: PersonEpoch) -> PersonEpoch {
+        let epoch = match self.action {
+            MetaAction::RevokePerson { .. } => before.epoch.max(self.epoch).saturating_add(1),
+            MetaAction::Account(AccountAction::ChangeAccount { .. }) => LOCKED_OUT,
+            _ => return before,
+        };
+        PersonEpoch { epoch, not_before_s: self.time_us.div_euclid(1_000_000) + 1 }
+    }
+
     /// Returns the browser session that the command creates, if any.
     pub fn session(&self) -> Option<(CredentialId, Credential)> {
         let MetaAction::Account(AccountAction::MakeCredential { id, kind, person, attributes, data }) = &self.action

@@ -18,8 +18,8 @@ use crate::store::rows::{Rows, Table, expect_intact};
 pub const MAX_DEFERRED: u64 = 8_192;
 
 /// The number of sign-outs that a shard can defer in addition, from feature level 4. Each ends a different credential,
-/// so one user cannot use them up. The limit bounds the cost of one more command, for which a node reads the whole
-/// queue again and sends its revocations to the routers: about 2 MB for this many sign-outs.
+/// so one user cannot use them up. The limit bounds the first message with revocations that a router receives:
+/// about 2 MB for this many sign-outs.
 pub(super) const MAX_DEFERRED_SIGN_OUTS: u64 = 50_000;
 
 const VERSION: u8 = 1;
@@ -68,8 +68,13 @@ pub fn head<R: Rows>(rows: &R) -> Result<DeferredHead, R::Error> {
 
 /// Returns all deferred commands, the oldest first.
 pub fn all<R: Rows>(rows: &R) -> Result<Vec<Deferred>, R::Error> {
+    starting_at(rows, 0)
+}
+
+/// Returns the deferred commands from the audit log index `from` onwards, the oldest first.
+pub(super) fn starting_at<R: Rows>(rows: &R, from: u64) -> Result<Vec<Deferred>, R::Error> {
     let mut found = Vec::new();
-    rows.scan(Table::Deferred, &[], &keys::end_of(&[]), false, &mut |_, row| {
+    rows.scan(Table::Deferred, &key(from), &keys::end_of(&[]), false, &mut |_, row| {
         found.push(expect_intact(Deferred::decode(row), Table::Deferred));
         true
     })?;

@@ -1,4 +1,5 @@
-use super::revocations::{LOCKED_OUT, Revocations};
+use super::queue::Queue;
+use super::revocations::{LOCKED_OUT, Subject};
 use super::rows::{Deferred, MAX_DEFERRED, MAX_DEFERRED_SIGN_OUTS, all, head};
 use super::trial::{Trial, trial};
 use crate::base::ids::{ClusterId, PersonId, ShardId};
@@ -19,7 +20,7 @@ use crate::proposal::command::{Action, Command};
 use crate::proposal::outcome::Outcome;
 use crate::rules::rule_id::RuleId;
 use crate::store::rows::MemRows;
-use crate::testkit::{ANN, BOB, CID, World, command};
+use crate::testkit::{ANN, BOB, CID, SHARD, World, command};
 
 const NOW_S: i64 = 1_700_000_000;
 const OPERATES: RuleId = RuleId::OperatorsOperate;
@@ -30,6 +31,8 @@ struct Site {
     meta: Meta,
     rows: MemRows,
     first: World,
+    /// The commands in `first`.
+    queue: Queue,
     /// The feature level at which commands are deferred.
     level: u64,
     batches: Vec<(String, Vec<u8>)>,
@@ -64,7 +67,8 @@ impl Site {
     fn new() -> Self {
         let rows = MemRows::default();
         let Ok(meta) = Meta::load(&rows);
-        let mut site = Self { meta, rows, first: World::empty(), level: 3, batches: Vec::new() };
+        let mut site =
+            Self { meta, rows, first: World::empty(), queue: Queue::default(), level: 3, batches: Vec::new() };
         let nodes = vec![NodeInfo { id: 1, name: "node1".into(), site: "boston".into(), address: "host:1".into() }];
         let (cluster, shards) = (ClusterId::from_bytes([8; 16]), vec![(ShardId::from_bytes([1; 16]), vec![1])]);
         let bootstrap = MetaAction::Bootstrap { cluster, nodes, meta: vec![1], shards, for_load_tests: false };
@@ -97,16 +101,22 @@ impl Site {
         assert_eq!(Batch::decode(&batch.encode()).as_ref(), Ok(&batch));
         self.batches.push((commands[0].action.number().to_string(), batch.encode().to_vec()));
         assert!(matches!(self.first.apply(commands)[0], Outcome::Committed { .. }));
+        self.update_queue();
     }
 
-    fn decide(&self, waiting: &[Deferred], command: MetaCommand) -> Trial {
+    fn update_queue(&mut self) {
+        let Ok(queue) = self.queue.update(&self.first.rows, SHARD);
+        self.queue = queue;
+    }
+
+    fn decide(&self, waiting: &Queue, command: MetaCommand) -> Trial {
         let Ok(decision) = trial(&self.rows, self.meta.view(), waiting, &MetaCommand { level: self.level, ..command });
         decision
     }
 
     /// Submits a command to the isolated office. Returns `None` if the command is deferred, and otherwise the reason.
     fn submit(&mut self, number: u64, actor: PersonId, rule: RuleId, action: MetaAction) -> Option<Trial> {
-        let decision = self.decide(&self.waiting(), meta_command(number, actor, rule, action));
+        let decision = self.decide(&self.queue, meta_command(number, actor, rule, action));
         let Trial::Defer(defer, content) = decision else { return Some(decision) };
         self.apply(command(number, actor, defer, &content));
         None
@@ -127,8 +137,8 @@ fn isolated_office_defers_revocations_but_not_grants() {
     assert_eq!(site.submit(14, ANN, OPERATES, suspend(BOB)), None);
     let session = secret(CredentialKind::Browser, 1);
     assert_eq!(site.submit(15, BOB, OWN, session), Some(Trial::Refused(Refusal::PersonInactive)));
-    let people = Revocations::of(&site.waiting()).people;
-    assert_eq!((people[&CID], people[&BOB].epoch), (PersonEpoch { epoch: 1, not_before_s: NOW_S + 1 }, LOCKED_OUT));
+    let of_cid = site.queue.revocations().find(|(subject, _)| **subject == Subject::Person(CID)).unwrap().1;
+    assert_eq!((of_cid, site.queue.epoch_of(BOB)), (PersonEpoch { epoch: 1, not_before_s: NOW_S + 1 }, LOCKED_OUT));
 }
 
 #[test]
@@ -173,7 +183,7 @@ fn user_at_deferred_session_limit_can_still_sign_out() {
     let end = MetaAction::Account(AccountAction::EndCredential(id));
     assert_eq!(site.submit(40, CID, OWN, end.clone()), Some(Trial::Refused(Refusal::CredentialUnknown)));
     assert_eq!(site.submit(41, BOB, OWN, end), None);
-    assert_eq!(Revocations::of(&site.waiting()).tokens, [id.to_string()]);
+    assert!(site.queue.revocations().map(|(subject, _)| subject).eq([&Subject::Token(id.to_string())]));
 }
 
 fn sign_out(number: u8) -> MetaAction {
@@ -189,17 +199,18 @@ fn revoke_token() -> MetaAction {
 fn full_queue_accepts_sign_outs_from_level_4() {
     let (mut site, too_many) = (Site::new(), Some(Trial::Refused(Refusal::TooMany)));
     site.commit(meta_command(10, BOB, OWN, secret(CredentialKind::Browser, 1)));
-    let Trial::Defer(defer, content) = site.decide(&[], meta_command(99, ANN, OPERATES, revoke_token())) else {
+    let Trial::Defer(defer, content) = site.decide(&site.queue, meta_command(99, ANN, OPERATES, revoke_token())) else {
         panic!("a revocation is deferred")
     };
     let filler = |number| Command { level: 3, ..command(1_000 + number, ANN, defer, &content) };
     let outcomes = site.first.apply((0..=MAX_DEFERRED).map(filler).collect());
     assert_eq!(outcomes.last(), Some(&Outcome::Refused(Refusal::TooMany)));
+    site.update_queue();
     assert_eq!(site.submit(100, BOB, OWN, sign_out(1)), too_many, "replicas of release 0.3 would refuse it");
 
     site.level = 4;
     assert_eq!(site.submit(101, BOB, OWN, sign_out(1)), None);
-    assert_eq!(Revocations::of(&site.waiting()).tokens.last(), Some(&id_of_hash(&[1; 32]).to_string()));
+    assert!(site.queue.is_revoked(id_of_hash(&[1; 32])));
     assert_eq!(site.submit(102, BOB, OWN, sign_out(1)), Some(Trial::Refused(Refusal::CredentialUnknown)));
     assert_eq!(site.submit(103, BOB, OWN, secret(CredentialKind::Browser, 61)), too_many);
     assert_eq!(site.submit(104, ANN, OPERATES, revoke_token()), too_many);
@@ -216,13 +227,14 @@ fn sign_outs_have_their_own_limit_and_leave_room_for_other_commands() {
         assert_eq!(site.submit(u64::from(number) + 100, BOB, OWN, sign_out(number)), None);
     }
     let of_cid = Deferred { actor: CID, holder: Some(CID), ..site.waiting().remove(0) };
-    let mut waiting = vec![of_cid; MAX_DEFERRED_SIGN_OUTS as usize];
+    let mut waiting = Queue::default();
+    (0..MAX_DEFERRED_SIGN_OUTS).for_each(|index| waiting.push(Deferred { index, ..of_cid.clone() }));
     let last = meta_command(200, BOB, OWN, sign_out(60));
     assert_eq!(site.decide(&waiting, last.clone()), Trial::Refused(Refusal::TooMany));
     for (actor, rule, action) in [(ANN, OPERATES, revoke_token()), (BOB, OWN, secret(CredentialKind::Browser, 61))] {
         assert!(matches!(site.decide(&waiting, meta_command(201, actor, rule, action)), Trial::Defer(..)));
     }
-    waiting.pop();
+    waiting.remove(0);
     assert!(matches!(site.decide(&waiting, last), Trial::Defer(..)));
 }
 

@@ -1,6 +1,7 @@
 //! Decides whether an isolated office defers a `meta` command, by a dry run on the office's replica. An office
 //! therefore never allows a command that `meta` would have refused at their last contact.
 
+use super::queue::{Queue, is_sign_out};
 use super::revocations::credentials_fingerprint;
 use super::rows::{Deferred, MAX_DEFERRED, MAX_DEFERRED_SIGN_OUTS, content_of};
 use crate::audit_log::head::Head;
@@ -56,12 +57,7 @@ pub fn is_deferrable(action: &MetaAction) -> bool {
 }
 
 /// Decides on a command by a dry run on `meta`'s rows and view, after the deferred commands in `waiting`.
-pub fn trial<R: Rows>(
-    meta: &R,
-    view: &MetaView,
-    waiting: &[Deferred],
-    command: &MetaCommand,
-) -> Result<Trial, R::Error> {
+pub fn trial<R: Rows>(meta: &R, view: &MetaView, waiting: &Queue, command: &MetaCommand) -> Result<Trial, R::Error> {
     if !is_deferrable(&command.action) {
         return Ok(Trial::NeedsMeta);
     }
@@ -69,8 +65,8 @@ pub fn trial<R: Rows>(
         return Ok(first);
     }
     let holder = holder_of(meta, waiting, &command.action)?;
-    let earlier: Vec<_> = waiting.iter().filter(|other| holder.is_some() && other.holder == holder).collect();
-    if exceeds_limits(waiting, holder, command) {
+    let earlier: Vec<_> = holder.into_iter().flat_map(|holder| waiting.of_holder(holder)).collect();
+    if exceeds_limits(waiting, &earlier, holder, command) {
         return Ok(Trial::Refused(Refusal::TooMany));
     }
     let head = meta.get(Table::Head, keys::SINGLE)?.map(|row| expect_intact(Head::decode(&row), Table::Head));
@@ -103,9 +99,9 @@ pub fn dry_run<R: Rows>(meta: &R, view: &MetaView, command: &MetaCommand) -> Res
 }
 
 /// Returns the original outcome if the office or `meta` has seen this request id before.
-fn previous_outcome<R: Rows>(meta: &R, waiting: &[Deferred], command: &MetaCommand) -> Result<Option<Trial>, R::Error> {
+fn previous_outcome<R: Rows>(meta: &R, waiting: &Queue, command: &MetaCommand) -> Result<Option<Trial>, R::Error> {
     let reused = Trial::Refused(Refusal::RequestReused);
-    if let Some(first) = waiting.iter().find(|other| (other.actor, other.request) == (command.actor, command.request)) {
+    if let Some(first) = waiting.by_request(command.actor, command.request) {
         return Ok(Some(if first.action == command.action { Trial::Repeated(first.time_us) } else { reused }));
     }
     let key = keys::dedup(&keys::pair(command.actor.as_bytes(), command.actor.as_bytes()), command.request);
@@ -121,7 +117,7 @@ fn previous_outcome<R: Rows>(meta: &R, waiting: &[Deferred], command: &MetaComma
 }
 
 /// Returns the user whose tokens or session an action affects.
-fn holder_of<R: Rows>(meta: &R, waiting: &[Deferred], action: &MetaAction) -> Result<Option<PersonId>, R::Error> {
+fn holder_of<R: Rows>(meta: &R, waiting: &Queue, action: &MetaAction) -> Result<Option<PersonId>, R::Error> {
     let id: Option<CredentialId> = match action {
         MetaAction::RevokeToken { token, .. } => token.parse().ok(),
         MetaAction::Account(AccountAction::EndCredential(id)) => Some(*id),
@@ -132,31 +128,26 @@ fn holder_of<R: Rows>(meta: &R, waiting: &[Deferred], action: &MetaAction) -> Re
         _ => None,
     };
     let Some(id) = id else { return Ok(None) };
-    let begun_here = || waiting.iter().filter_map(Deferred::session).find(|(begun, _)| *begun == id);
+    let begun_here = || waiting.sign_ins(id).find_map(Deferred::session);
     Ok(credential(meta, id)?.or_else(|| begun_here().map(|(_, session)| session)).map(|found| found.person))
 }
 
 /// Whether the limits forbid deferring another command. From feature level 4, sign-outs are counted separately, so
-/// that they and the other commands cannot crowd each other out.
-fn exceeds_limits(waiting: &[Deferred], holder: Option<PersonId>, command: &MetaCommand) -> bool {
-    let is_sign_out = |actor: PersonId, holder: Option<PersonId>, action: &MetaAction| {
-        command.level >= UNLIMITED_REVOCATIONS
-            && holder == Some(actor)
-            && matches!(action, MetaAction::Account(AccountAction::EndCredential(_)))
-    };
-    let others: Vec<_> =
-        waiting.iter().filter(|other| !is_sign_out(other.actor, other.holder, &other.action)).collect();
-    if is_sign_out(command.actor, holder, &command.action) {
-        return (waiting.len() - others.len()) as u64 >= MAX_DEFERRED_SIGN_OUTS;
+/// that they and the other commands cannot crowd each other out. `earlier` has the holder's deferred commands.
+fn exceeds_limits(waiting: &Queue, earlier: &[&Deferred], holder: Option<PersonId>, command: &MetaCommand) -> bool {
+    let is_separate = command.level >= UNLIMITED_REVOCATIONS;
+    if is_separate && is_sign_out(command.actor, holder, &command.action) {
+        return waiting.sign_outs() >= MAX_DEFERRED_SIGN_OUTS;
     }
+    let others = waiting.len() - if is_separate { waiting.sign_outs() } else { 0 };
     if holder != Some(command.actor) {
-        return others.len() as u64 >= MAX_DEFERRED;
+        return others >= MAX_DEFERRED;
     }
     let creates_session =
         |action: &MetaAction| matches!(action, MetaAction::Account(AccountAction::MakeCredential { .. }));
-    let own = || others.iter().filter(|other| other.holder == holder);
+    let own = || earlier.iter().filter(|other| !(is_separate && is_sign_out(other.actor, holder, &other.action)));
     let sessions = own().filter(|other| creates_session(&other.action)).count();
-    others.len() as u64 + RESERVED_FOR_OPERATORS >= MAX_DEFERRED
+    others + RESERVED_FOR_OPERATORS >= MAX_DEFERRED
         || own().count() >= MAX_OWN_COMMANDS
         || (creates_session(&command.action) && sessions >= MAX_OWN_SESSIONS)
 }

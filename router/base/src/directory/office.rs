@@ -2,6 +2,7 @@
 //! made locally. All of this state is confirmed by the quorum of the office's first shard.
 
 use std::collections::{HashMap, HashSet};
+use std::mem::take;
 use std::time::Duration;
 
 use hansard_domain::{PersonId, ShardId};
@@ -53,30 +54,40 @@ impl OfficeState {
         self.isolation = None;
     }
 
-    /// Replaces the office's revocation list, unless the current list is at least as new.
-    pub(super) fn replace(&mut self, list: edge::OfficeRevocations, clock: &dyn Clock, changes: &mut Changes) {
+    /// Applies the office's revocation list or its changes, unless the current list is at least as new.
+    pub(super) fn merge_revocations(
+        &mut self,
+        list: edge::OfficeRevocations,
+        clock: &dyn Clock,
+        changes: &mut Changes,
+    ) {
         let Ok(shard) = ShardId::from_slice(&list.shard) else { return };
         if self.list_version.is_some_and(|(of, changed_us)| of == shard && changed_us >= list.changed_us) {
             return;
         }
-        let (mut tokens, mut people) = (HashSet::new(), HashMap::new());
+        self.list_version = Some((shard, list.changed_us));
+        // A partial list gives the current state of each change, so it also applies to a list from another node that is
+        // newer than the one that it follows.
+        let (old_tokens, mut old_people) =
+            if list.is_partial { Default::default() } else { (take(&mut self.tokens), take(&mut self.people)) };
+        for ended in list.ended {
+            match PersonId::from_slice(&ended.person) {
+                Ok(person) => old_people.extend(self.people.remove_entry(&person)),
+                Err(_) => _ = self.tokens.remove(&ended.token_id),
+            }
+        }
         for revoked in list.revoked {
             if let Ok(person) = PersonId::from_slice(&revoked.person) {
-                if self.epoch_of(person) < revoked.epoch {
+                let replaced = self.people.insert(person, Revoked::new(revoked.not_before_s, revoked.epoch, clock));
+                if replaced.or(old_people.remove(&person)).map_or(0, |old| old.epoch()) < revoked.epoch {
                     changes.people.push((person, revoked.epoch));
                 }
-                people.insert(person, Revoked::new(revoked.not_before_s, revoked.epoch, clock));
-            } else {
-                if !self.tokens.contains(&revoked.token_id) {
-                    changes.tokens.push(revoked.token_id.clone());
-                }
-                tokens.insert(revoked.token_id);
+            } else if self.tokens.insert(revoked.token_id.clone()) && !old_tokens.contains(&revoked.token_id) {
+                changes.tokens.push(revoked.token_id);
             }
         }
         // Sessions that were admitted with the office's epoch must reconnect to get `meta`'s epoch, which may differ.
-        let forwarded = self.people.keys().filter(|person| !people.contains_key(*person));
-        changes.renewed.extend(forwarded.map(|person| (*person, u64::MAX)));
-        (self.list_version, self.tokens, self.people) = (Some((shard, list.changed_us)), tokens, people);
+        changes.renewed.extend(old_people.into_keys().map(|person| (person, u64::MAX)));
     }
 
     /// Discards the state if its shard no longer has a home office. Such a shard's leader does not announce when it has

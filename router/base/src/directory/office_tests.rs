@@ -76,7 +76,8 @@ fn calls_stay_in_the_office_until_meta_is_reachable() {
 fn newest_office_revocation_list_wins() {
     let (mut state, clock) = started();
     let list = |changed_us, revoked: &[edge::Revocation]| {
-        let list = edge::OfficeRevocations { shard: bytes(HERE), changed_us, revoked: revoked.to_vec() };
+        let list =
+            edge::OfficeRevocations { shard: bytes(HERE), changed_us, revoked: revoked.to_vec(), ..Default::default() };
         edge::Directory { office_revoked: Some(list), ..Default::default() }
     };
     let token = edge::Revocation { token_id: "t".into(), ..Default::default() };
@@ -87,4 +88,28 @@ fn newest_office_revocation_list_wins() {
     assert_eq!((state.token_revoked("t"), state.person_revoked(ANN, &clock)), (true, (5, 1)));
     assert_eq!(state.merge(list(3, &[]), &clock).renewed, [(ANN, u64::MAX)]);
     assert_eq!((state.token_revoked("t"), state.person_revoked(ANN, &clock)), (false, (0, 0)));
+}
+
+// Promise revoked-within-a-second.
+#[test]
+fn partial_office_revocation_list_changes_only_what_it_names() {
+    let (mut state, clock) = started();
+    let list = |is_partial, changed_us, revoked: &[&edge::Revocation], ended: &[&edge::Revocation]| {
+        let [revoked, ended] = [revoked, ended].map(|part| part.iter().copied().cloned().collect());
+        let list = edge::OfficeRevocations { shard: bytes(HERE), changed_us, revoked, is_partial, ended };
+        edge::Directory { office_revoked: Some(list), ..Default::default() }
+    };
+    let [a, b, c] = ["a", "b", "c"].map(|id| edge::Revocation { token_id: id.into(), ..Default::default() });
+    let ann = edge::Revocation { person: bytes(ANN), epoch: 1, not_before_s: 5, ..Default::default() };
+    let revoked = |state: &State| ["a", "b", "c"].map(|id| state.token_revoked(id));
+    state.merge(list(false, 2, &[&a, &b], &[]), &clock);
+    assert_eq!(revoked(&state), [true, true, false]);
+
+    let changes = state.merge(list(true, 3, &[&b, &c, &ann], &[]), &clock);
+    assert_eq!((changes.tokens, changes.people, changes.renewed), (vec!["c".to_owned()], vec![(ANN, 1)], vec![]));
+    state.merge(list(true, 3, &[], &[&a]), &clock);
+    assert_eq!((revoked(&state), state.person_revoked(ANN, &clock)), ([true; 3], (5, 1)));
+
+    assert_eq!(state.merge(list(true, 4, &[], &[&b, &ann]), &clock).renewed, [(ANN, u64::MAX)]);
+    assert_eq!((revoked(&state), state.person_revoked(ANN, &clock)), ([true, false, true], (0, 0)));
 }

@@ -140,7 +140,7 @@ impl State {
         }
         self.revocations.merge(message.revoked, clock, &mut changes);
         if let Some(list) = message.office_revoked {
-            self.office.replace(list, clock, &mut changes);
+            self.office.merge_revocations(list, clock, &mut changes);
         }
         if let Some(update) = &message.office {
             self.office.apply_update(update, clock);

@@ -68,8 +68,13 @@ impl Upstream {
 
     async fn handshake(&self, address: &str, outgoing: Arc<Outgoing>) -> Result<OpenLink, LinkError> {
         let channel = net::channel(self.relays.clone(), address, self.tls.clone(), Role::Node)?;
-        let hello =
-            LinkHello { protocol: PROTOCOL, knows_added_shards: true, newest_level: NEWEST, ..self.hello.clone() };
+        let hello = LinkHello {
+            protocol: PROTOCOL,
+            knows_added_shards: true,
+            accepts_office_changes: true,
+            newest_level: NEWEST,
+            ..self.hello.clone()
+        };
         let opened = open(channel, Writer::new(hello, outgoing.clone()));
         let (welcome, stream) =
             tokio::time::timeout(WELCOME_TIMEOUT, opened).await.map_err(|_| LinkError::Silent)??;

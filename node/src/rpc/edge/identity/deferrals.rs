@@ -1,6 +1,6 @@
 //! Handles calls for `meta` while the office is isolated. The leader of the office's first shard serves them.
 
-use hansard_domain::meta::deferred::{self, Trial};
+use hansard_domain::meta::deferred::{self, Deferred, Trial};
 use hansard_domain::meta::identity::{AccountAction, Attribute, Attributes, Credential};
 use hansard_domain::meta::{self as domain, MetaAction, MetaCommand};
 use hansard_domain::{CredentialId, Outcome, PersonId};
@@ -27,7 +27,7 @@ pub(crate) async fn defer_command(
     first.read_index().await.map_err(reply::reading)?;
     let (meta, waiting) = (replica(node)?, node.deferrals.refresh(&first).map_err(unreadable)?);
     let (known, candidate) = (meta.view().borrow().clone(), command.clone());
-    let trial = meta.read_applied(move |rows| deferred::trial(rows, &known, &waiting.commands, &candidate));
+    let trial = meta.read_applied(move |rows| deferred::trial(rows, &known, &waiting, &candidate));
     let signs_in = matches!(command.action, MetaAction::Account(AccountAction::MakeCredential { .. }));
     let (time_us, repeated) = match trial.await.map_err(reply::reading)? {
         Trial::NeedsMeta => return Err(status::office_isolated(&node.member.local.site)),
@@ -76,15 +76,11 @@ pub(crate) async fn session(
     first.read_index().await.map_err(reply::reading)?;
     let (waiting, params) = (node.deferrals.refresh(first).map_err(unreadable)?, params.clone());
     let query = move |rows: &ShardRows| {
-        let has_name = |at: &&usize| {
-            let sign_in = waiting.commands[**at].session();
-            sign_in.is_some_and(|(_, session)| session.attributes.text(Attribute::ExternalId) == params.session)
+        let sign_in = match params.ids.first() {
+            Some(id) => CredentialId::from_slice(id).ok().and_then(|id| waiting.sign_ins(id).last()),
+            None => waiting.provider_sign_ins(&params.session).min_by_key(|one| one.session().map(|(id, _)| id)),
         };
-        let at = match params.ids.first() {
-            Some(id) => CredentialId::from_slice(id).ok().and_then(|id| waiting.sessions.get(&id)),
-            None => waiting.sessions.values().filter(|_| !params.session.is_empty()).find(has_name),
-        };
-        let Some(sign_in) = at.map(|at| &waiting.commands[*at]) else { return Ok(None) };
+        let Some(sign_in) = sign_in else { return Ok(None) };
         let Some((id, session)) = sign_in.session() else { return Ok(None) };
         if !sign_in.is_sign_in_valid(rows)? {
             return Ok(None);
@@ -106,9 +102,7 @@ pub(super) async fn with_deferred_changes(
     let Some((first, _)) = office::acting_for_meta(&node.member) else { return Ok(credentials) };
     first.read_index().await.map_err(reply::reading)?;
     let waiting = node.deferrals.refresh(&first).map_err(unreadable)?;
-    for (id, session) in
-        waiting.commands.iter().filter(|command| command.holder == Some(person)).filter_map(|command| command.session())
-    {
+    for (id, session) in waiting.of_holder(person).filter_map(Deferred::session) {
         // A partition may start after `meta` has stored a session, but before the office has dropped its deferred copy.
         if credentials.iter().all(|(known, _)| *known != id) {
             credentials.push((id, session));

@@ -3,7 +3,10 @@
 use std::sync::Arc;
 
 use bytes::Bytes;
-use hansard_domain::{Action, ShardId, meta::MetaView};
+use hansard_domain::{
+    Action, ShardId,
+    meta::{MetaView, deferred::Queue},
+};
 use hansard_proto::{
     cluster::v1::{self as wire, node_reply::Outcome},
     convert::{self, action_of, id_of_bytes},
@@ -12,7 +15,6 @@ use hansard_proto::{
 };
 
 use crate::{
-    office::DeferredCommands,
     rpc::{
         caller::{check_person, no_principal},
         replicas::check_epoch,
@@ -64,7 +66,7 @@ impl RoutedProposal {
 pub(crate) struct BatchContext {
     node: Arc<Node>,
     view: Option<Arc<MetaView>>,
-    deferred: Arc<DeferredCommands>,
+    deferred: Arc<Queue>,
     shards: Vec<ShardHandle>,
     /// The current time on the spam throttle's clock, in seconds.
     now_s: u32,
