@@ -86,8 +86,8 @@ async fn start(config: RouterConfig, seams: Seams) -> Result<RouterHandle, Route
     if let Some(tls) = &grpc_tls {
         registry.watch_certificates("clients", tls);
     }
-    let grpc_listener = listen(&seams, &config.grpc_listen, grpc_tls).await?;
-    let ws_listener = listen(&seams, &config.ws_listen, client_tls(&config, Http::Http1)?).await?;
+    let grpc_listener = listen(&config, &seams, &config.grpc_listen, grpc_tls).await?;
+    let ws_listener = listen(&config, &seams, &config.ws_listen, client_tls(&config, Http::Http1)?).await?;
     let (grpc_addr, ws_addr) = (grpc_listener.local_addr().to_owned(), ws_listener.local_addr().to_owned());
     registry.register(|to| {
         let to = to.sub_registry_with_prefix("router");
@@ -151,8 +151,13 @@ fn client_tls(config: &RouterConfig, http: Http) -> Result<Option<Arc<Tls>>, Tls
     config.client_tls.as_ref().map(|paths| Tls::load_for(paths, http)).transpose()
 }
 
-async fn listen(seams: &Seams, address: &str, tls: Option<Arc<Tls>>) -> Result<Incoming, RouterError> {
-    Ok(net::public_incoming(seams.transport.listen(address).await?, tls))
+async fn listen(
+    config: &RouterConfig,
+    seams: &Seams,
+    address: &str,
+    tls: Option<Arc<Tls>>,
+) -> Result<Incoming, RouterError> {
+    Ok(net::public_incoming(seams.transport.listen(address).await?, tls, Arc::new(config.proxies()?)))
 }
 
 pub(crate) async fn build(

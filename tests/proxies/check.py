@@ -241,6 +241,12 @@ def wrong_passwords_count_against_the_real_client_address(client: Client, room: 
     assert sign_in("127.0.0.2", password) == 204, "another client's guesses block the user"
 
 
+def grpc_port_accepts_the_proxy_protocol(client: Client, room: str) -> None:
+    router = f"http://{recipes.BALANCER_GRPC}:{client.port}"
+    command = [client.cluster.hansard, "send", room, "hello", "--router", router]
+    subprocess.check_output(command, env={"HANSARD_TOKEN": client.cluster.token(USER)}, timeout=TIMEOUT_SECONDS)
+
+
 def idle_sessions_stay_open(client: Client, room: str) -> None:
     before = client.sessions_opened()
     with (
@@ -263,10 +269,23 @@ def one_router_is_enough(client: Client, room: str) -> None:
         client.run("send", room, "hello")
 
 
+def check_load_balancer(client: Client, folder: pathlib.Path) -> None:
+    create = json.dumps({"requestId": client.cluster.request_id(), "name": recipes.BALANCER}).encode()
+    with recipes.running(recipes.BALANCER, folder, client.port, client.cluster.ready["routers"]):
+        created = client.http(200, "POST", "/v1/call/RoomService/CreateRoom", client.bearer, create)[1]
+        for check in (
+            websocket_sends_and_is_offered_only_the_proxy,
+            grpc_port_accepts_the_proxy_protocol,
+            wrong_passwords_count_against_the_real_client_address,
+        ):
+            check(client, json.loads(created)["room"]["id"])
+            print(f"ok: {recipes.BALANCER}: {check.__name__}", flush=True)
+
+
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("hansard", type=pathlib.Path, help="the program to test")
-    parser.add_argument("--only", choices=recipes.FILES, help="test only this proxy")
+    parser.add_argument("--only", choices=[*recipes.FILES, recipes.BALANCER], help="test only this proxy")
     parser.add_argument("--idle", action="store_true", help=f"also leave sessions idle for {IDLE_SECONDS} s per proxy")
     args = parser.parse_args()
     checks = [
@@ -288,7 +307,7 @@ def main() -> None:
             client = Client(cluster, port, folder / "public.crt")
 
             def run_behind_each_proxy(selected: list) -> None:
-                for name in [args.only] if args.only else recipes.FILES:
+                for name in (name for name in recipes.FILES if args.only in (None, name)):
                     with recipes.running(name, folder, port, cluster.ready["routers"]):
                         room = client.run("room", "create", name)
                         for check in selected:
@@ -296,6 +315,8 @@ def main() -> None:
                             print(f"ok: {name}: {check.__name__}", flush=True)
 
             run_behind_each_proxy(checks)
+            if args.only in (None, recipes.BALANCER):
+                check_load_balancer(client, folder)
             cluster.command("dev", "kill", "router1", "--data", cluster.data)
             run_behind_each_proxy([one_router_is_enough])
 

@@ -14,6 +14,9 @@ RECIPES = ROOT / "deploy/proxy"
 FILES = {"nginx": "nginx.conf", "haproxy": "haproxy.cfg", "caddy": "Caddyfile"}
 START_SECONDS = 60
 
+# The TCP load balancer connects from an address of its own, so that the routers also accept direct connections.
+BALANCER, BALANCER_FILE, BALANCER_SOURCE, BALANCER_GRPC = "haproxy-tcp", "haproxy-tcp.cfg", "127.0.0.10", "127.0.0.11"
+
 # Stands in for Debian's /etc/nginx/nginx.conf, which includes the recipe.
 NGINX_MAIN = """
 daemon off; master_process off; pid nginx.pid;
@@ -39,11 +42,12 @@ def router_options(port: int) -> list[str]:
     """Returns the recipe's router settings as options of `hansard dev`."""
     text = (RECIPES / "router.toml").read_text().replace("chat.example.com", f"localhost:{port}")
     text = text.replace("10.0.0.10", "127.0.0.1")
+    text += f'proxy_protocol_from = ["{BALANCER_SOURCE}"]'
     return [f"--router-setting={line}" for line in text.splitlines() if not line.startswith("#")]
 
 
 def localised(name: str, folder: pathlib.Path, port: int, routers: list[dict[str, str]]) -> str:
-    text = (RECIPES / FILES[name]).read_text()
+    text = (RECIPES / FILES.get(name, BALANCER_FILE)).read_text()
     changes = {
         ":443": f":{port}",
         "0.0.0.0": "127.0.0.1",
@@ -56,6 +60,11 @@ def localised(name: str, folder: pathlib.Path, port: int, routers: list[dict[str
         changes[f"{host}:7501"] = router["ws"].split("/")[2]
     text = re.sub("|".join(map(re.escape, changes)), lambda found: changes[found[0]], text)
     assert set(re.findall(r"\d+\.\d+\.\d+\.\d+", text)) == {"127.0.0.1"}, f"{name} must stay on loopback"
+    if name == BALANCER:
+        # These routers serve plaintext, so the load balancer terminates TLS for the web port.
+        text = text.replace(f"bind 127.0.0.1:{port}\n", f"bind 127.0.0.1:{port} ssl crt {folder}/public.pem\n")
+        text = text.replace("127.0.0.1:8443", f"{BALANCER_GRPC}:{port}")
+        text = text.replace("defaults\n", f"defaults\n    source {BALANCER_SOURCE}\n")
     return text
 
 
@@ -63,13 +72,14 @@ def localised(name: str, folder: pathlib.Path, port: int, routers: list[dict[str
 def running(name: str, folder: pathlib.Path, port: int, routers: list[dict[str, str]]) -> Iterator[None]:
     """Runs a proxy on `port`. Its output goes to NAME.log in `folder`, which must hold the certificate."""
     tools = subprocess.check_output([ROOT / "scripts/tools.sh", "proxies"], text=True).strip()
-    (folder / FILES[name]).write_text(localised(name, folder, port, routers))
+    file = FILES.get(name, BALANCER_FILE)
+    (folder / file).write_text(localised(name, folder, port, routers))
     (folder / "main.conf").write_text(NGINX_MAIN)
     command = {
         "nginx": [f"{tools}/usr/sbin/nginx", "-p", folder, "-c", "main.conf", "-e", "stderr"],
-        "haproxy": [f"{tools}/usr/sbin/haproxy", "-db", "-n", "100", "-f", FILES[name]],
-        "caddy": [f"{tools}/usr/bin/caddy", "run", "--config", FILES[name]],
-    }[name]
+        "haproxy": [f"{tools}/usr/sbin/haproxy", "-db", "-n", "100", "-f", file],
+        "caddy": [f"{tools}/usr/bin/caddy", "run", "--config", file],
+    }[name.removesuffix("-tcp")]
     libraries = os.pathsep.join(map(str, pathlib.Path(tools).glob("**/lib/*-linux-gnu")))
     environment = {"HOME": str(folder), "LD_LIBRARY_PATH": libraries}
     log = folder / f"{name}.log"

@@ -21,6 +21,7 @@ settings! {
         advertise_ws: Option<String>, "URL", "", "This router's WebSocket URL, offered to clients as an alternative to their current router, such as wss://chat.example.com/v1/connect [default: derived from `ws_listen`]";
         public_url: Option<String>, "URL", "", "The URL of the web client, such as https://chat.example.com. Required behind a proxy that terminates TLS [default: taken from each request]";
         trusted_proxies: Vec<String>, "ADDRESS|CIDR,...", "", "Comma-separated addresses or networks of reverse proxies, such as 10.0.0.0/24. Requests from them count towards the limits of the client address in X-Forwarded-For, which each proxy must set or append to [default: the header is ignored]";
+        proxy_protocol_from: Vec<String>, "ADDRESS|CIDR,...", "", "Comma-separated addresses or networks of TCP load balancers, such as 10.0.0.0/24. Their connections to `grpc_listen` and `ws_listen` must start with a PROXY protocol header (version 1 or 2), which gives the client's address [default: the PROXY protocol is off]";
         grpc_reflection: bool, "BOOL", "false", "Enable gRPC reflection for tools such as grpcurl. Reflection requires no token";
         nodes: Vec<String>, "HOST:PORT,...", "", "Comma-separated addresses of one or more nodes. The router discovers the others";
         reach: Vec<String>, "ADVERTISED=HOST:PORT,...", "", "Comma-separated address overrides for nodes that this process cannot reach at their advertised address, such as node3.example.com:7400=10.1.0.7:7400";
@@ -115,6 +116,7 @@ pub(crate) fn config(settings: &mut RouterSettings) -> Result<RouterConfig> {
         client_tls,
         allow_plaintext: settings.allow_plaintext,
         trusted_proxies: settings.trusted_proxies.clone(),
+        proxy_protocol_from: settings.proxy_protocol_from.clone(),
         jwks: settings.jwks.clone(),
         jwks_ca: settings.jwks_ca.clone(),
         issuer: settings.issuer.clone(),

@@ -1,52 +1,62 @@
-//! Finds a client's address behind trusted reverse proxies, from the `X-Forwarded-For` header.
+//! The trusted load balancers and reverse proxies. Finds a client's address behind the latter, from the
+//! `X-Forwarded-For` header.
 
 use std::net::{IpAddr, SocketAddr};
 
 use hansard_domain::Network;
-use hansard_runtime::net::PeerInfo;
+use hansard_proto::rpc::Status;
+use hansard_runtime::net::{MAX_UNADMITTED_PER_ADDRESS, PeerInfo, Proxies};
 use http::HeaderMap;
 
-/// The networks of the proxies whose `X-Forwarded-For` header is trusted.
-#[derive(Debug, Clone, Default)]
-pub struct TrustedProxies(Vec<Network>);
+use crate::refuse;
 
-impl TrustedProxies {
-    /// Parses IP addresses and networks in CIDR notation.
-    ///
-    /// # Errors
-    /// Describes the first entry that is neither.
-    pub fn parse(entries: &[String]) -> Result<Self, String> {
-        let network = |entry: &String| entry.parse::<Network>().map_err(|error| format!("{entry:?}: {error}"));
-        entries.iter().map(network).collect::<Result<_, _>>().map(Self)
+#[derive(Debug, Clone, Default)]
+pub struct TrustedProxies {
+    /// The reverse proxies whose `X-Forwarded-For` header is trusted.
+    pub(crate) reverse_proxies: Vec<Network>,
+    /// The load balancers that send a PROXY protocol header.
+    pub(crate) load_balancers: Vec<Network>,
+}
+
+/// Parses IP addresses and networks in CIDR notation. An error describes the first entry that is neither.
+pub(crate) fn parse_networks(entries: &[String]) -> Result<Vec<Network>, String> {
+    entries.iter().map(|entry| entry.parse().map_err(|error| format!("{entry:?}: {error}"))).collect()
+}
+
+impl Proxies for TrustedProxies {
+    fn sends_proxy_header(&self, peer: IpAddr) -> bool {
+        self.load_balancers.iter().any(|network| network.contains(peer))
     }
 
-    /// Returns the peer of one request: the connection's peer, with the client's address if that peer is a trusted
-    /// proxy.
-    pub fn client(&self, peer: &PeerInfo, headers: &HeaderMap) -> PeerInfo {
-        let mut client = peer.clone();
-        if let Some(ip) = self.forwarded(&peer.address, headers) {
-            client.address = SocketAddr::new(ip, 0).to_string();
-        }
-        client
+    fn forwards_requests(&self, peer: IpAddr) -> bool {
+        self.reverse_proxies.iter().any(|network| network.contains(peer))
+    }
+}
+
+impl TrustedProxies {
+    /// Returns the peer of one request: the connection's peer, or its client if that peer is a trusted proxy.
+    ///
+    /// # Errors
+    /// Refuses the request if the proxy's client has too many unauthenticated requests and connections.
+    pub fn client(&self, peer: &PeerInfo, headers: &HeaderMap) -> Result<PeerInfo, Status> {
+        let Some(ip) = self.forwarded(&peer.address, headers) else { return Ok(peer.clone()) };
+        let full = || refuse::overloaded("unauthenticated connections from this address", MAX_UNADMITTED_PER_ADDRESS);
+        peer.forwarded_for(SocketAddr::new(ip, 0).to_string()).ok_or_else(full)
     }
 
     /// Each proxy appends the address of its own peer, so the header is read from the right. Whatever precedes the
     /// first untrusted address may be the client's own invention.
     fn forwarded(&self, peer: &str, headers: &HeaderMap) -> Option<IpAddr> {
-        let mut address = parse_address(peer).filter(|ip| self.trusts(*ip))?;
+        let mut address = parse_address(peer).filter(|ip| self.forwards_requests(*ip))?;
         let lines = headers.get_all("x-forwarded-for").iter().rev();
         for hop in lines.flat_map(|line| line.as_bytes().rsplit(|byte| *byte == b',')) {
             let Some(hop) = str::from_utf8(hop).ok().and_then(parse_address) else { break };
             address = hop;
-            if !self.trusts(hop) {
+            if !self.forwards_requests(hop) {
                 break;
             }
         }
         Some(address)
-    }
-
-    fn trusts(&self, ip: IpAddr) -> bool {
-        self.0.iter().any(|network| network.contains(ip))
     }
 }
 
@@ -77,7 +87,8 @@ mod tests {
             admittance,
             connection: Default::default(),
         };
-        TrustedProxies::parse(&trusted).unwrap().client(&peer, &headers).host()
+        let proxies = TrustedProxies { reverse_proxies: parse_networks(&trusted).unwrap(), ..Default::default() };
+        proxies.client(&peer, &headers).unwrap().host()
     }
 
     #[test]
@@ -107,7 +118,7 @@ mod tests {
     #[test]
     fn entry_that_is_no_network_is_refused() {
         for wrong in ["proxy.example", "10.0.0.0/33", "10.0.0.1:80", ""] {
-            let error = TrustedProxies::parse(&[wrong.to_owned()]).unwrap_err();
+            let error = parse_networks(&[wrong.to_owned()]).unwrap_err();
             assert!(error.starts_with(&format!("{wrong:?}: expected a network")), "{error}");
         }
     }

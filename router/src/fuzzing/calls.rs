@@ -50,6 +50,7 @@ impl Calls {
             client_tls: None,
             allow_plaintext: false,
             trusted_proxies: Vec::new(),
+            proxy_protocol_from: Vec::new(),
             jwks: jwks.display().to_string(),
             jwks_ca: None,
             issuer: "issuer".to_owned(),

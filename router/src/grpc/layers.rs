@@ -6,10 +6,13 @@ use std::sync::Arc;
 use std::task::{Context, Poll};
 
 use axum::extract::State;
+use axum::response::IntoResponse;
 use hansard_proto::status;
+use hansard_router_base::http_util::response;
 use hansard_router_base::limits::UNARY_TIMEOUT;
 use hansard_router_base::{reason, refuse};
 use hansard_runtime::net::PeerInfo;
+use http::header::CONTENT_TYPE;
 use http::{Request, Response};
 use tonic::Code;
 use tonic::body::Body;
@@ -19,16 +22,23 @@ use tracing::Instrument;
 use crate::edge::Edge;
 use crate::{admission, grpc};
 
-/// Replaces the address of a trusted proxy with that of its client.
+/// Replaces a trusted proxy with its client, or refuses the request if that client is at its limit.
+#[allow(clippy::result_large_err, reason = "axum needs the response itself")]
 pub(super) async fn set_client_address(
     State(edge): State<Arc<Edge>>,
     mut request: axum::extract::Request,
-) -> axum::extract::Request {
-    let client = request.extensions().get::<PeerInfo>().map(|peer| edge.proxies.client(peer, request.headers()));
-    if let Some(client) = client {
-        request.extensions_mut().insert(client);
-    }
-    request
+) -> Result<axum::extract::Request, axum::response::Response> {
+    let Some(peer) = request.extensions().get::<PeerInfo>() else { return Ok(request) };
+    let client = edge.proxies.client(peer, request.headers()).map_err(|refusal| {
+        // File transfers on this port are plain HTTP.
+        if request.headers().get(CONTENT_TYPE).is_some_and(|kind| kind.as_bytes().starts_with(b"application/grpc")) {
+            status::to_tonic(&refusal).into_http::<Body>().into_response()
+        } else {
+            response::refused(&refusal)
+        }
+    })?;
+    request.extensions_mut().insert(client);
+    Ok(request)
 }
 
 /// Builds the middleware stack. The outermost layer comes first.

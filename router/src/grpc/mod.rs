@@ -74,10 +74,11 @@ pub(crate) async fn serve(
     let files = files::routes().with_state(edge.clone());
     let calls = layers::stack(edge.clone(), Calls { edge });
     // File transfers are served here too, so that a client can reuse its gRPC connection.
-    let mut routes = Routes::from(files.fallback_service(calls).layer(client_address)).add_service(health);
+    let mut routes = Routes::from(files.fallback_service(calls)).add_service(health);
     if enable_reflection {
         routes = reflection::add_to(routes);
     }
+    let routes = Routes::from(routes.into_axum_router().layer(client_address));
     server(CONNECTION_AGE).add_routes(routes).serve_with_incoming_shutdown(incoming, drain.started_owned()).await
 }
 

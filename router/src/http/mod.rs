@@ -19,12 +19,14 @@ use std::convert::Infallible;
 use std::sync::{Arc, OnceLock};
 
 use axum::Router;
-use axum::response::Response;
+use axum::response::{IntoResponse, Response};
 use futures_util::StreamExt;
+use hansard_router_base::http_util::response;
 use hansard_router_base::limits::{HEADER_BYTES, KEEP_ALIVE};
 use hansard_runtime::Drain;
 use hansard_runtime::net::{Incoming, PeerIo};
 use http::Request;
+use http::header::CONNECTION;
 use hyper::server::conn::http1;
 use hyper_util::rt::{TokioIo, TokioTimer};
 use hyper_util::service::TowerToHyperService;
@@ -60,15 +62,19 @@ async fn serve_one(edge: Arc<Edge>, io: PeerIo, routes: Router, mut drain: Drain
     let routes = tower::service_fn(move |mut request: Request<hyper::body::Incoming>| {
         // A proxy sends the requests of many clients over one connection.
         let client = handler_edge.proxies.client(&info, request.headers());
-        let address = client.address.clone();
-        request.extensions_mut().insert(client);
         let (routes, admittance, request_state) = (routes.clone(), admittance.clone(), handler_state.clone());
         let accepted = accepted.clone();
         async move {
             request_state.begin();
+            let client = match client {
+                Ok(client) => client,
+                // No limit covers this connection any more, so it must not stay open.
+                Err(refusal) => return Ok(([(CONNECTION, "close")], response::refused(&refusal)).into_response()),
+            };
+            request.extensions_mut().insert(client.clone());
             let response: Response = routes.oneshot(request).await?;
             if let Some(websocket) = response.extensions().get::<Accepted>() {
-                accepted.get_or_init(|| (*websocket, address));
+                accepted.get_or_init(|| (*websocket, client));
             } else {
                 request_state.end();
                 admittance.keep_open();
@@ -93,10 +99,10 @@ async fn serve_one(edge: Arc<Edge>, io: PeerIo, routes: Router, mut drain: Drain
     match (ended, websocket.get()) {
         // Clients disconnect in all kinds of ways, so these errors are logged only at debug level.
         (Err(error), _) => tracing::debug!(%error, "HTTP connection failed"),
-        (Ok(()), Some((websocket, address))) => {
+        (Ok(()), Some((websocket, client))) => {
             // A session has deadlines of its own, and needs none of the wrappers.
             let http1::Parts { io, read_buf, .. } = connection.into_parts();
-            websocket.begin(edge, io.into_inner().into_inner().into_inner(), address, &read_buf);
+            websocket.begin(edge, io.into_inner().into_inner().into_inner(), client.clone(), &read_buf);
         }
         (Ok(()), None) => {}
     }

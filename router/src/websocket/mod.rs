@@ -18,7 +18,7 @@ use axum::http::{HeaderMap, HeaderValue, StatusCode};
 use axum::response::{IntoResponse, Response};
 use hansard_router_base::metrics::Carrier;
 use hansard_router_session::codec::Codec;
-use hansard_runtime::net::PeerIo;
+use hansard_runtime::net::{PeerInfo, PeerIo};
 use tokio_tungstenite::tungstenite::handshake::derive_accept_key;
 
 use crate::connection::{self, Connection};
@@ -66,13 +66,12 @@ pub(crate) async fn connect(
 }
 
 impl Accepted {
-    /// Starts the session on the raw connection. `address` is the client's, and `early` holds the bytes already read
+    /// Starts the session on the raw connection. `peer` is the request's client, and `early` holds the bytes already read
     /// after the HTTP request.
     ///
     /// The session gets its own task, so that the larger HTTP task is freed with all its buffers.
-    pub(crate) fn begin(self, edge: Arc<Edge>, io: PeerIo, address: &str, early: &[u8]) {
-        let (Self(codec), (socket, mut peer)) = (self, io.into_parts());
-        address.clone_into(&mut peer.address);
+    pub(crate) fn begin(self, edge: Arc<Edge>, io: PeerIo, peer: PeerInfo, early: &[u8]) {
+        let (Self(codec), (socket, _)) = (self, io.into_parts());
         let transport = match codec {
             Codec::Json => "websocket_json",
             Codec::Proto => "websocket_proto",

@@ -13,9 +13,10 @@ use tokio_stream::Stream;
 use tonic::transport::server::Connected;
 
 use super::handshakes::{Handshakes, MAX_HANDSHAKES, host_of};
+use super::proxy_protocol::ProxiedListener;
 use super::tls_names::check_site;
 use super::unadmitted::{AdmissionDeadline, UnadmittedConnections};
-use super::{Admittance, BoxIo, Listener, Role, Tls};
+use super::{Admittance, BoxIo, Listener, Proxies, Role, Tls, ip_of};
 use crate::turnstile::{PER_ROUND, Turnstile};
 
 pub const HANDSHAKE_TIMEOUT: Duration = Duration::from_secs(5);
@@ -58,6 +59,14 @@ impl PeerInfo {
     pub fn host(&self) -> String {
         host_of(&self.address)
     }
+
+    /// Returns the peer of one request that this peer, a trusted reverse proxy, sent for the client at `address`. Until
+    /// it is admitted or dropped, it counts towards the client's limit of unadmitted connections. Returns `None` if the
+    /// client has reached that limit.
+    pub fn forwarded_for(&self, address: String) -> Option<Self> {
+        let admittance = self.admittance.forwarded_for(&address)?;
+        Some(Self { address, admittance, office: self.office.clone(), connection: self.connection.clone(), ..*self })
+    }
 }
 
 pub struct PeerIo {
@@ -93,8 +102,8 @@ pub struct Incoming {
 }
 
 impl Incoming {
-    /// Returns a counter to register with the metrics. It counts handshakes that failed or timed out, and connections
-    /// that exceeded their address's limit on handshakes or on unadmitted connections.
+    /// Returns a counter to register with the metrics. It counts handshakes and PROXY protocol headers that failed or
+    /// timed out, and connections that exceeded their address's limit on handshakes or on unadmitted connections.
     pub fn refused(&self) -> Counter {
         self.refused.clone()
     }
@@ -115,30 +124,37 @@ impl Stream for Incoming {
 
 /// Accepts connections from `listener` until the stream is dropped. Each handshake runs in its own task.
 pub fn incoming(listener: Box<dyn Listener>, tls: Option<Arc<Tls>>) -> Incoming {
-    accept(listener, tls, None)
+    accept(listener, tls, None, Counter::default())
 }
 
 /// Like [`incoming`], for a listener that is open to all clients. Connections without an admitted client are limited
 /// per address and in time.
-pub fn public_incoming(listener: Box<dyn Listener>, tls: Option<Arc<Tls>>) -> Incoming {
-    accept(listener, tls, Some(UnadmittedConnections::default()))
+pub fn public_incoming(listener: Box<dyn Listener>, tls: Option<Arc<Tls>>, proxies: Arc<dyn Proxies>) -> Incoming {
+    let refused = Counter::default();
+    accept(Box::new(ProxiedListener::new(listener, proxies.clone(), refused.clone())), tls, Some(proxies), refused)
 }
 
-fn accept(listener: Box<dyn Listener>, tls: Option<Arc<Tls>>, unadmitted: Option<UnadmittedConnections>) -> Incoming {
+/// Only a public listener has `proxies`.
+fn accept(
+    listener: Box<dyn Listener>,
+    tls: Option<Arc<Tls>>,
+    proxies: Option<Arc<dyn Proxies>>,
+    refused: Counter,
+) -> Incoming {
     let (sender, ready) = mpsc::channel(READY_QUEUE_LEN);
-    let refused = Counter::default();
     let local = listener.local_addr();
-    tokio::spawn(accept_all(listener, tls, unadmitted, sender, refused.clone()));
+    tokio::spawn(accept_all(listener, tls, proxies, sender, refused.clone()));
     Incoming { ready, refused, local }
 }
 
 async fn accept_all(
     mut listener: Box<dyn Listener>,
     tls: Option<Arc<Tls>>,
-    unadmitted: Option<UnadmittedConnections>,
+    proxies: Option<Arc<dyn Proxies>>,
     ready: mpsc::Sender<PeerIo>,
     refused: Counter,
 ) {
+    let unadmitted = proxies.as_ref().map(|_| UnadmittedConnections::default());
     let handshakes = Arc::new(Handshakes::default());
     let turnstile = Turnstile::new(MAX_HANDSHAKES);
     for count in 1_usize.. {
@@ -186,8 +202,12 @@ async fn accept_all(
         let handshake =
             PendingHandshake { tls, io, info, admission_deadline, ready: ready.clone(), refused: refused.clone() };
         let turnstile = turnstile.clone();
-        if let Some(share) = handshakes.try_take_share(&handshake.info.address) {
-            // One address cannot fill all slots, so only several addresses together can make this wait.
+        let address = &handshake.info.address;
+        let share = handshakes.try_take_share(address);
+        // A reverse proxy makes the handshakes for all its clients, and none of them can stall one.
+        let is_proxy = || proxies.as_ref().zip(ip_of(address)).is_some_and(|(all, ip)| all.forwards_requests(ip));
+        if share.is_some() || is_proxy() {
+            // One client cannot fill all slots, so only a proxy or several addresses together can make this wait.
             let slot = tokio::select! {
                 slot = handshakes.slot() => slot,
                 () = ready.closed() => return,

@@ -7,6 +7,7 @@ mod channel;
 mod coalesce;
 mod handshakes;
 mod incoming;
+mod proxy_protocol;
 mod reach;
 mod relay;
 mod tcp;
@@ -19,12 +20,14 @@ mod unadmitted;
 
 use std::fmt;
 use std::io;
+use std::net::{IpAddr, SocketAddr};
 
 pub use channel::{LINK_FRAME, OfficeCheck, channel, checked_channel};
 pub use coalesce::Coalesced;
 pub use futures_util::future::BoxFuture;
 pub use handshakes::{MAX_HANDSHAKES, MAX_HANDSHAKES_PER_ADDRESS};
 pub use incoming::{HANDSHAKE_TIMEOUT, Incoming, PeerInfo, PeerIo, incoming, public_incoming};
+pub use proxy_protocol::{MAX_AWAITED_PROXY_HEADERS, MAX_PROXY_HEADER_BYTES, PROXY_HEADER_TIMEOUT};
 pub use reach::{Reach, ReachError, check_reach, is_wrong_reach};
 pub use relay::{RELAY_PERIOD, Relayed, RemoteNode};
 pub use tcp::TcpTransport;
@@ -65,6 +68,20 @@ pub trait Listener: Send + 'static {
 
     /// Returns the bound address, with the actual port.
     fn local_addr(&self) -> String;
+}
+
+/// The trusted peers of a public listener that connect on behalf of clients.
+pub trait Proxies: Send + Sync + 'static {
+    /// Whether every connection from `peer` starts with a PROXY protocol header.
+    fn sends_proxy_header(&self, peer: IpAddr) -> bool;
+
+    /// Whether `peer` is a reverse proxy, which names the client of each request: see [`PeerInfo::forwarded_for`].
+    fn forwards_requests(&self, peer: IpAddr) -> bool;
+}
+
+/// Returns `None` for a transport without IP addresses.
+fn ip_of(address: &str) -> Option<IpAddr> {
+    address.parse::<SocketAddr>().ok().map(|socket| socket.ip())
 }
 
 /// The role that a certificate grants its holder, through a DNS subject alternative name.

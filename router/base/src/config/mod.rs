@@ -17,7 +17,7 @@ pub use sign_in::{Hidden, SignInConfig, SignInError, issuer_display_name};
 
 use crate::limits::{Capacity, FILE_BYTES, RINGS_BYTES, Rates};
 use crate::pace::MessageRates;
-use crate::proxies::TrustedProxies;
+use crate::proxies::{TrustedProxies, parse_networks};
 
 #[derive(Debug, Clone, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
@@ -62,6 +62,9 @@ pub struct RouterConfig {
     /// The addresses or networks of the reverse proxies whose `X-Forwarded-For` header is trusted.
     #[serde(default)]
     pub trusted_proxies: Vec<String>,
+    /// The addresses or networks of the load balancers that start each connection with a PROXY protocol header.
+    #[serde(default)]
+    pub proxy_protocol_from: Vec<String>,
     /// The file path or URL of the JSON Web Key Set. A non-loopback URL must be https unless `allow_plaintext` is set.
     pub jwks: String,
     /// A PEM file with the CAs that must have signed the JWKS server's certificate. Defaults to the system's CAs.
@@ -141,6 +144,8 @@ pub enum ConfigError {
     WebSocketUrl(String),
     #[error("invalid entry in trusted_proxies: {0}")]
     TrustedProxy(String),
+    #[error("invalid entry in proxy_protocol_from: {0}")]
+    LoadBalancer(String),
     #[error(transparent)]
     SignIn(#[from] SignInError),
     #[error(transparent)]
@@ -187,9 +192,12 @@ impl RouterConfig {
         self.nodes.iter().try_for_each(|node| self.check_plaintext("nodes", node, "tls", self.tls.is_some()))
     }
 
-    /// Parses `trusted_proxies`.
+    /// Parses `trusted_proxies` and `proxy_protocol_from`.
     pub fn proxies(&self) -> Result<TrustedProxies, ConfigError> {
-        TrustedProxies::parse(&self.trusted_proxies).map_err(ConfigError::TrustedProxy)
+        Ok(TrustedProxies {
+            reverse_proxies: parse_networks(&self.trusted_proxies).map_err(ConfigError::TrustedProxy)?,
+            load_balancers: parse_networks(&self.proxy_protocol_from).map_err(ConfigError::LoadBalancer)?,
+        })
     }
 
     pub fn zone(&self) -> Zone {

@@ -126,6 +126,7 @@ async fn start_router(jwks: &tempfile::TempDir, node: &str, set: impl FnOnce(&mu
         client_tls: None,
         allow_plaintext: false,
         trusted_proxies: Vec::new(),
+        proxy_protocol_from: Vec::new(),
         jwks: jwks.path().join("jwks.json").display().to_string(),
         jwks_ca: None,
         issuer: "https://id".into(),

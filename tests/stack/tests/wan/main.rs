@@ -103,6 +103,7 @@ impl World {
                 client_tls: None,
                 allow_plaintext: false,
                 trusted_proxies: Vec::new(),
+                proxy_protocol_from: Vec::new(),
                 jwks: jwks.display().to_string(),
                 jwks_ca: None,
                 issuer: ISSUER.to_owned(),
