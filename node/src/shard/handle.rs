@@ -33,7 +33,10 @@ const FINALITY_WAIT: Duration = Duration::from_secs(1);
 
 /// This node's replica of a room shard. Clones refer to the same replica.
 #[derive(Clone)]
-pub struct ShardHandle {
+pub struct ShardHandle(Arc<ShardParts>);
+
+/// The state that the handles of one replica share.
+pub struct ShardParts {
     pub(super) replica: Replica,
     pub(super) proposals: Proposals<Permitted>,
     seams: Seams,
@@ -55,6 +58,14 @@ pub struct ShardHandle {
 }
 
 impl Deref for ShardHandle {
+    type Target = ShardParts;
+
+    fn deref(&self) -> &ShardParts {
+        &self.0
+    }
+}
+
+impl Deref for ShardParts {
     type Target = Replica;
 
     fn deref(&self) -> &Replica {
@@ -76,7 +87,7 @@ impl ShardHandle {
         let people = People::new(store.clone());
         let (refusals, permits, room_policy) = (Arc::default(), Arc::default(), Arc::default());
         let sampling_key = Arc::default();
-        ShardHandle {
+        ShardHandle(Arc::new(ShardParts {
             replica,
             proposals,
             seams,
@@ -91,7 +102,7 @@ impl ShardHandle {
             hook_marks: Arc::default(),
             import_turns: Arc::new(Semaphore::new(1)),
             expiry_turns,
-        }
+        }))
     }
 
     /// Returns the facts for a request, at this node's feature level, which is never lower than the shard's.

@@ -1,12 +1,21 @@
 //! Implements each row of the method table. Plain reads are forwarded to the shard that has the data, and all other
 //! methods implement [`Serve`] in the module for their topic.
 
+use futures_util::future::BoxFuture;
 use hansard_proto::methods::{Method, Unary};
 use hansard_proto::{fields, v1, with_methods};
 use hansard_router_base::directory::Target;
 use hansard_router_base::refuse::Fault;
 
 use super::{Body, Cx, EncodedResponse, Serve, encode_response, lists, read};
+
+type Handler<'a> = BoxFuture<'a, Result<EncodedResponse, Fault>>;
+
+/// Boxes a method's handler. One function that awaited all handlers would be slow to compile.
+#[inline(never)]
+fn handler<'a, M: Serve + 'a>(cx: &'a Cx<'a>, body: Body) -> Handler<'a> {
+    Box::pin(async move { Ok(encode_response(&read::<M>(body)?.serve(cx).await?)) })
+}
 
 macro_rules! serve {
     ($request:ident, |$req:ident, $cx:ident| $body:expr) => {
@@ -40,9 +49,9 @@ macro_rules! dispatch {
     ($($request:ident: $scope:ident, $weight:ident, $place:ident $(($($list:tt)*))? $(, $flag:ident)*;)*) => {
         $(placed!($request, $place $(($($list)*))?);)*
 
-        pub(super) async fn dispatch(cx: &Cx<'_>, method: &Method, body: Body) -> Result<EncodedResponse, Fault> {
+        pub(super) fn dispatch<'a>(cx: &'a Cx<'a>, method: &Method, body: Body) -> Handler<'a> {
             match method.path {
-                $(v1::$request::PATH => Ok(encode_response(&Box::pin(read::<v1::$request>(body)?.serve(cx)).await?)),)*
+                $(v1::$request::PATH => handler::<v1::$request>(cx, body),)*
                 _ => unreachable!("every method has a row in the table"),
             }
         }

@@ -212,7 +212,7 @@ impl Cx<'_> {
         match self.call_node(target, Call::Read(read.clone())).await {
             Ok(Outcome::Response(response)) => Ok(response),
             Ok(_) => Err(unexpected_response()),
-            Err(fault) if fault.has_reason(reason::METHOD_UNKNOWN) => Box::pin(legacy::read(self, target, read)).await,
+            Err(fault) if fault.has_reason(reason::METHOD_UNKNOWN) => legacy::read(self, target, read).await,
             // Nodes do not record refused reads, and a list queries many nodes, so the router records the refusal once.
             Err(Fault::Node(status)) if fields::is_invalid_field(&status) => Err(Fault::Router(status)),
             Err(fault) => Err(fault),

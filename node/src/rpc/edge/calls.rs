@@ -1,6 +1,6 @@
 //! Dispatches a router's call: checks the principal and the placement epoch, then passes the call to its handler.
 
-use std::{sync::Arc, time::Duration};
+use std::{convert::identity, future::ready, sync::Arc, time::Duration};
 
 use hansard_domain::meta::identity::delegation::Delegation;
 use hansard_domain::{PersonId, RequestId, ShardId};
@@ -15,6 +15,7 @@ use hansard_proto::{
 use super::{
     cluster::{coordination, operate, status_view},
     compliance::{abuse, audit, audit_search, audited_access, dry_run, erasure, policy, quarantine, reviews},
+    handler::{Handler, handler},
     identity::{accounts, deferrals, people, restricted_bots},
     legacy,
     reads::{self, ReadContext, batch::Confirmed},
@@ -50,7 +51,7 @@ pub(super) async fn answer(node: &Arc<Node>, call: wire::NodeCall, confirmed: Co
     let result = match result {
         // A claim's outcome has its own mark.
         Ok(outcome) if is_change && !matches!(outcome, Outcome::Proposed(_)) => {
-            is_provisional(node, shard).await.map(|provisional| (outcome, provisional))
+            Box::pin(is_provisional(node, shard)).await.map(|provisional| (outcome, provisional))
         }
         result => result.map(|outcome| (outcome, false)),
     };
@@ -94,13 +95,13 @@ async fn dispatch(node: &Arc<Node>, call: wire::NodeCall, confirmed: Confirmed) 
     // A report is about the user, not on their behalf, so it is recorded even if their access has ended meanwhile.
     if let Some(Call::ReportRefusals(report)) = &call.call {
         let person = caller::person(call.principal.as_ref().ok_or_else(no_principal)?)?;
-        return report_refusals(node, &addressed_shard(node, &view, &call)?, person, report).await;
+        return handler(report_refusals(node, &addressed_shard(node, &view, &call)?, person, report), identity).await;
     }
     let mut principal = call.principal.as_ref().map(|principal| caller::check(node, principal, &view)).transpose()?;
     let body = call.call.as_ref().ok_or_else(|| crate::error::invalid("the call is empty"))?;
     if let Some(bot) = &mut principal
         && call.principal.as_ref().is_some_and(|caller| !caller.owner.is_empty())
-        && let delegation = restricted_bots::delegation(node, *bot).await?
+        && let delegation = Box::pin(restricted_bots::delegation(node, *bot)).await?
         && delegation != Delegation::Full
     {
         *bot = Principal { is_restricted: true, operator: false, ..*bot };
@@ -108,91 +109,95 @@ async fn dispatch(node: &Arc<Node>, call: wire::NodeCall, confirmed: Confirmed) 
             return response;
         }
     }
-    if let Call::ResolvePerson(params) = body {
-        return people::resolve(node, principal, params).await.map(Outcome::Person);
+    let addressed = || addressed_shard(node, &view, &call);
+    if let Some(handler) = before_sign_in(node, &call, body, principal, addressed)? {
+        return handler.await;
     }
+    let caller = principal.ok_or_else(no_principal)?;
+    let cx = ReadContext { node, view: &view, call: &call, caller, as_of_us: None, inline: None };
     match body {
-        Call::Ping(_) => return Ok(Outcome::Done(wire::Done::default())),
-        Call::ChangeMeta(params) => return accounts::change(node, principal, params).await.map(Outcome::MetaChanged),
-        Call::FindAccounts(params) => return accounts::find(node, principal, params).await.map(Outcome::People),
-        Call::TakeTurn(params) => return coordination::take_turn(node, params).await.map(Outcome::Turn),
-        Call::ShareKeys(keys) => return coordination::share_keys(node, keys).map(Outcome::ProviderKeys),
-        Call::CountGuess(attempt) => {
-            return coordination::count_password_attempt(node, attempt).await.map(Outcome::Guess);
+        _ if call.as_of => handler(as_of(cx, body), Outcome::AsOf).await,
+        Call::Read(read) => reads::handle(&cx, read).await.map(Outcome::Response),
+        Call::ReadShards(read) => handler(reads::batch::handle(&cx, read, confirmed), Outcome::ShardResponses).await,
+        _ => {
+            if let Some(handler) = legacy::handle(&cx, body).or_else(|| on_node(&cx, body)) {
+                return handler.await;
+            }
+            in_shard(node, &addressed()?, caller, body).await
         }
-        Call::CopyGuess(attempt) => return coordination::copy_password_attempt(node, attempt).map(Outcome::Guess),
+    }
+}
+
+/// Returns the handler of a call that needs no principal, or `None` for any other call.
+fn before_sign_in<'a>(
+    node: &'a Arc<Node>,
+    call: &wire::NodeCall,
+    body: &'a Call,
+    principal: Option<Principal>,
+    addressed: impl FnOnce() -> Result<ShardHandle, Status>,
+) -> Result<Option<Handler<'a>>, Status> {
+    Ok(Some(match body {
+        Call::ResolvePerson(params) => handler(people::resolve(node, principal, params), Outcome::Person),
+        Call::Ping(_) => handler(ready(Ok(wire::Done::default())), Outcome::Done),
+        Call::ChangeMeta(params) => handler(accounts::change(node, principal, params), Outcome::MetaChanged),
+        Call::FindAccounts(params) => handler(accounts::find(node, principal, params), Outcome::People),
+        Call::TakeTurn(params) => handler(coordination::take_turn(node, params), Outcome::Turn),
+        Call::ShareKeys(keys) => handler(ready(coordination::share_keys(node, keys)), Outcome::ProviderKeys),
+        Call::CountGuess(attempt) => handler(coordination::count_password_attempt(node, attempt), Outcome::Guess),
+        Call::CopyGuess(attempt) => handler(ready(coordination::copy_password_attempt(node, attempt)), Outcome::Guess),
         Call::CountLeavers(params) => {
-            return coordination::count_deprovisioned(node, principal, params).await.map(Outcome::Leavers);
+            handler(coordination::count_deprovisioned(node, principal, params), Outcome::Leavers)
         }
         Call::ResolveHook(params) => {
-            let shard = addressed_shard(node, &view, &call)?;
-            return Box::pin(hooks::resolve(node, &shard, params)).await.map(Outcome::ResolvedHook);
+            let shard = addressed()?;
+            handler(async move { hooks::resolve(node, &shard, params).await }, Outcome::ResolvedHook)
         }
         Call::ReadCredentials(params) if ShardId::from_slice(&call.shard).is_ok_and(|shard| shard != ShardId::META) => {
-            return deferrals::session(node, &addressed_shard(node, &view, &call)?, params)
-                .await
-                .map(Outcome::Credentials);
+            let shard = addressed()?;
+            handler(async move { deferrals::session(node, &shard, params).await }, Outcome::Credentials)
         }
-        Call::ReadCredentials(params) => {
-            return accounts::credentials(node, principal, params).await.map(Outcome::Credentials);
-        }
-        _ => {}
-    }
-    let principal = principal.ok_or_else(no_principal)?;
+        Call::ReadCredentials(params) => handler(accounts::credentials(node, principal, params), Outcome::Credentials),
+        _ => return Ok(None),
+    }))
+}
 
-    let cx = ReadContext { node, view: &view, call: &call, caller: principal, as_of_us: None, inline: None };
-    if call.as_of {
-        return Box::pin(as_of(cx, body)).await.map(Outcome::AsOf);
-    }
-    if let Call::Read(read) = body {
-        return reads::handle(&cx, read).await.map(Outcome::Response);
-    }
-    if let Call::ReadShards(read) = body {
-        return Box::pin(reads::batch::handle(&cx, read, confirmed)).await.map(Outcome::ShardResponses);
-    }
-
-    if let Some(response) = Box::pin(legacy::handle(&cx, body)).await? {
-        return Ok(response);
-    }
-    match body {
-        Call::ReadStatus(params) => {
-            let status = status_view::status(node, params).await?;
-            return Ok(Outcome::StatusView(if principal.operator { status } else { status.for_non_operators() }));
-        }
+/// Returns the handler of a call that addresses `meta` or the node itself, or `None` for any other call.
+fn on_node<'a>(cx: &ReadContext<'a>, body: &'a Call) -> Option<Handler<'a>> {
+    let ReadContext { node, view, call, caller: principal, .. } = *cx;
+    let timeout = Duration::from_millis(call.deadline_ms.into());
+    Some(match body {
+        Call::ReadStatus(params) => handler(status_view::status(node, params), move |status| {
+            Outcome::StatusView(if principal.operator { status } else { status.for_non_operators() })
+        }),
         Call::EnterBranch(params) => {
-            let shard = addressed_shard(node, &view, &call)?;
-            return Box::pin(branches::enter(node, &view, &shard, principal.person, params)).await.map(Outcome::Branch);
+            let enter = async move {
+                branches::enter(node, view, &addressed_shard(node, view, call)?, principal.person, params).await
+            };
+            handler(enter, Outcome::Branch)
         }
-        Call::ReadPeople(params) => return people::read(node, principal, params).await.map(Outcome::People),
-        Call::ScanPeople(params) => return people::scan(node, principal, params).await.map(Outcome::People),
-        Call::ReadGroups(params) => return accounts::groups(node, principal, params).await.map(Outcome::Groups),
-        Call::ScanMemberships(params) => {
-            return accounts::memberships(node, principal, params).await.map(Outcome::Memberships);
-        }
-        Call::ReadPolicy(params) => return policy::read_policy(node, principal, params).await.map(Outcome::Policy),
-        Call::ScanKeeping(params) => return audit::scan(node, principal, params).await.map(Outcome::Keeping),
-        Call::ReadNotes(params) => return accounts::notes(node, principal, params).await.map(Outcome::Notes),
+        Call::ReadPeople(params) => handler(people::read(node, principal, params), Outcome::People),
+        Call::ScanPeople(params) => handler(people::scan(node, principal, params), Outcome::People),
+        Call::ReadGroups(params) => handler(accounts::groups(node, principal, params), Outcome::Groups),
+        Call::ScanMemberships(params) => handler(accounts::memberships(node, principal, params), Outcome::Memberships),
+        Call::ReadPolicy(params) => handler(policy::read_policy(node, principal, params), Outcome::Policy),
+        Call::ScanKeeping(params) => handler(audit::scan(node, principal, params), Outcome::Keeping),
+        Call::ReadNotes(params) => handler(accounts::notes(node, principal, params), Outcome::Notes),
         Call::RecordOffboarding(params) => {
-            principal.require_operator(node).await?;
-            audit::record_list_access(node, principal, params.summary.clone()).await?;
-            return Ok(Outcome::Done(wire::Done::default()));
+            let record = async move {
+                principal.require_operator(node).await?;
+                audit::record_list_access(node, principal, params.summary.clone()).await
+            };
+            handler(record, |_| Outcome::Done(wire::Done::default()))
         }
         Call::Search(params) => {
-            let (site, timeout) = (&node.member.config.site, Duration::from_millis(call.deadline_ms.into()));
-            let person = convert::bytes(principal.person);
-            let found = node.search_workers.search(&view, site, &person, params, None, timeout);
-            return Box::pin(found).await.map(Outcome::Found);
+            let (site, person) = (&node.member.config.site, convert::bytes(principal.person));
+            let search = async move { node.search_workers.search(view, site, &person, params, None, timeout).await };
+            handler(search, Outcome::Found)
         }
-        Call::SearchRecord(params) => {
-            let timeout = Duration::from_millis(call.deadline_ms.into());
-            return audit_search::search(node, principal, params, timeout).await.map(Outcome::Found);
-        }
-        _ => {}
-    }
-    if let Call::Operate(command) = body {
-        return operate::operate(node, principal, command).await.map(Outcome::Done);
-    }
-    in_shard(node, &addressed_shard(node, &view, &call)?, principal, body).await
+        Call::SearchRecord(params) => handler(audit_search::search(node, principal, params, timeout), Outcome::Found),
+        Call::Operate(command) => handler(operate::operate(node, principal, command), Outcome::Done),
+        _ => return None,
+    })
 }
 
 /// Serves a read from the local rows of a replica that cannot reach its leader.
@@ -211,42 +216,37 @@ async fn as_of(cx: ReadContext<'_>, body: &Call) -> Result<wire::AsOf, Status> {
     }
 }
 
-async fn in_shard(node: &Arc<Node>, shard: &ShardHandle, principal: Principal, call: &Call) -> Result<Outcome, Status> {
-    history::check_room_visible(node, shard, principal, call).await?;
+fn in_shard<'a>(node: &'a Arc<Node>, shard: &'a ShardHandle, principal: Principal, call: &'a Call) -> Handler<'a> {
     match call {
-        Call::Claim(params) => claims::claim(node, shard, principal, params).await,
-        Call::ReuseRoom(params) => claims::reuse_room(node, shard, principal, params).await,
-        Call::FindOutcome(params) => claims::find_outcome(shard, principal, params).await,
-        Call::CheckHook(params) => Box::pin(hooks::check(node, shard, principal, params)).await.map(Outcome::Done),
+        Call::Claim(params) => handler(claims::claim(node, shard, principal, params), identity),
+        Call::ReuseRoom(params) => handler(claims::reuse_room(node, shard, principal, params), identity),
+        Call::FindOutcome(params) => handler(claims::find_outcome(shard, principal, params), identity),
+        Call::CheckHook(params) => handler(hooks::check(node, shard, principal, params), Outcome::Done),
         Call::ClaimConversation(params) => {
-            Box::pin(imports::claim(node, shard, principal, params)).await.map(Outcome::ClaimedConversation)
+            handler(imports::claim(node, shard, principal, params), Outcome::ClaimedConversation)
         }
-        Call::ImportRoom(params) => {
-            Box::pin(imports::room(node, shard, principal, params)).await.map(Outcome::Response)
-        }
-        Call::ImportItems(params) => {
-            Box::pin(imports::items(node, shard, principal, params)).await.map(Outcome::Response)
-        }
+        Call::ImportRoom(params) => handler(imports::room(node, shard, principal, params), Outcome::Response),
+        Call::ImportItems(params) => handler(imports::items(node, shard, principal, params), Outcome::Response),
 
-        Call::ReadHistory(params) => history::read(node, shard, principal, params).await.map(Outcome::History),
-        Call::ReadFile(params) => history::read_file(shard, principal, params).await.map(Outcome::File),
-        Call::CheckRooms(params) => policy::check_rooms(node, shard, principal, params).await.map(Outcome::SplitRooms),
-        Call::AskReview(params) => reviews::decide(node, shard, principal, params).await.map(Outcome::Reviews),
-        Call::LookAtShard(params) => audited_access::messages(node, shard, principal, params).await.map(Outcome::Look),
+        Call::ReadHistory(params) => handler(history::read(node, shard, principal, params), Outcome::History),
+        Call::ReadFile(params) => handler(history::read_file(node, shard, principal, params), Outcome::File),
+        Call::CheckRooms(params) => handler(policy::check_rooms(node, shard, principal, params), Outcome::SplitRooms),
+        Call::AskReview(params) => handler(reviews::decide(node, shard, principal, params), Outcome::Reviews),
+        Call::LookAtShard(params) => handler(audited_access::messages(node, shard, principal, params), Outcome::Look),
         Call::ExportMessages(params) => {
-            audit_search::export(node, shard, principal, params).await.map(Outcome::RecordEntries)
+            handler(audit_search::export(node, shard, principal, params), Outcome::RecordEntries)
         }
-        Call::LookAtSent(params) => abuse::list_or_redact_sent(node, shard, principal, params).await.map(Outcome::Sent),
-        Call::FollowHolds(params) => audit::follow_holds(node, shard, params).await.map(Outcome::Done),
+        Call::LookAtSent(params) => handler(abuse::list_or_redact_sent(node, shard, principal, params), Outcome::Sent),
+        Call::FollowHolds(params) => handler(audit::follow_holds(node, shard, params), Outcome::Done),
         Call::Quarantine(wire::Quarantine { release: Some(params), .. }) => {
-            quarantine::release(node, shard, principal, params).await.map(Outcome::Quarantine)
+            handler(quarantine::release(node, shard, principal, params), Outcome::Quarantine)
         }
-        Call::EraseContents(params) => erasure::erase(node, shard, principal, params).await.map(Outcome::Erased),
-        Call::FindNextRoom(params) => erasure::next_room(node, shard, principal, params).await.map(Outcome::NextRoom),
-        Call::FindMembership(_) => lookups::find_membership(shard, principal.person).await.map(Outcome::NextRoom),
-        Call::FindRoom(params) => lookups::find_room(shard, params).await.map(Outcome::NextRoom),
-        Call::RehearseRooms(params) => dry_run::run(node, shard, principal, params).await.map(Outcome::Rehearsal),
-        _ => Err(crate::error::invalid("a room shard cannot serve this call")),
+        Call::EraseContents(params) => handler(erasure::erase(node, shard, principal, params), Outcome::Erased),
+        Call::FindNextRoom(params) => handler(erasure::next_room(node, shard, principal, params), Outcome::NextRoom),
+        Call::FindMembership(_) => handler(lookups::find_membership(shard, principal.person), Outcome::NextRoom),
+        Call::FindRoom(params) => handler(lookups::find_room(shard, params), Outcome::NextRoom),
+        Call::RehearseRooms(params) => handler(dry_run::run(node, shard, principal, params), Outcome::Rehearsal),
+        _ => Box::pin(ready(Err(crate::error::invalid("a room shard cannot serve this call")))),
     }
 }
 

@@ -7,6 +7,7 @@ pub(super) mod leadership;
 mod membership;
 pub(super) mod names;
 pub(super) mod readers;
+mod reading;
 mod reads;
 mod succession;
 
@@ -14,6 +15,7 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
 
+use futures_util::future::BoxFuture;
 use hansard_domain::ShardId;
 use hansard_runtime::Clock;
 use hansard_storage::{ShardRows, ShardStore, StoreError};
@@ -28,6 +30,7 @@ use self::lag::Lag;
 use self::leadership::Leadership;
 use self::names::Names;
 use self::readers::Readers;
+use self::reading::{AnyQuery, AnyValue, Reading};
 use self::reads::{Reader, Unconfirmed};
 use self::succession::Succession;
 use crate::raft::types::{Group, Types};
@@ -202,12 +205,11 @@ impl Replica {
     }
 
     /// Performs a linearizable read of the rows.
-    pub async fn read<T: Send + 'static>(
+    pub fn read<T: Send + 'static>(
         &self,
         read: impl FnOnce(&ShardRows) -> Result<T, StoreError> + Send + 'static,
-    ) -> Result<T, ReadError> {
-        self.read_index().await?;
-        self.read_applied(read).await
+    ) -> Reading<'_, T> {
+        Reading::new(read, |query| self.run_query(query, true))
     }
 
     /// Returns an upper bound on the staleness of the local rows, on a leader or a follower, if it is within `max`.
@@ -246,13 +248,22 @@ impl Replica {
 
     /// Reads the locally applied rows, whether or not this replica leads. May wait for a reader thread and for the
     /// disk.
-    pub async fn read_applied<T: Send + 'static>(
+    pub fn read_applied<T: Send + 'static>(
         &self,
         read: impl FnOnce(&ShardRows) -> Result<T, StoreError> + Send + 'static,
-    ) -> Result<T, ReadError> {
-        let rows = self.rows();
-        let read = self.inner.readers.run(move || read(&rows)).await;
-        Ok(read.ok_or(ReadError::Stopped)??)
+    ) -> Reading<'_, T> {
+        Reading::new(read, |query| self.run_query(query, false))
+    }
+
+    #[inline(never)]
+    fn run_query(&self, query: AnyQuery, is_linearizable: bool) -> BoxFuture<'_, Result<AnyValue, ReadError>> {
+        Box::pin(async move {
+            if is_linearizable {
+                self.read_index().await?;
+            }
+            let rows = self.rows();
+            Ok(self.inner.readers.run(move || query(&rows)).await.ok_or(ReadError::Stopped)??)
+        })
     }
 
     pub fn status(&self) -> ReplicaStatus {

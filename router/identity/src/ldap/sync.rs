@@ -3,6 +3,7 @@
 use std::collections::{BTreeSet, HashMap, HashSet};
 use std::time::Duration;
 
+use futures_util::future::BoxFuture;
 use futures_util::future::join_all;
 use hansard_domain::PersonId;
 use hansard_domain::meta::identity::{Account, Attribute};
@@ -87,7 +88,14 @@ struct Missing {
 
 impl Ldap {
     /// Polls the directory whenever this router holds the lease, for as long as the router runs.
-    pub async fn keep_in_sync(&self, identity: &Identity) {
+    ///
+    /// The future is boxed here, so that it is compiled with this crate, which is optimised less than its caller.
+    #[inline(never)]
+    pub fn keep_in_sync<'a>(&'a self, identity: &'a Identity) -> BoxFuture<'a, ()> {
+        Box::pin(self.sync_under_lease(identity))
+    }
+
+    async fn sync_under_lease(&self, identity: &Identity) {
         let lease = watch::Sender::new(false);
         let (mut own, mut others) = (lease.subscribe(), lease.subscribe());
         let sync = async {

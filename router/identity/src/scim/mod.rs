@@ -16,6 +16,7 @@ mod schema;
 mod users;
 
 use bytes::Bytes;
+use futures_util::future::BoxFuture;
 use hansard_domain::RequestId;
 use hansard_domain::meta::identity::{Account, AccountAction};
 use hansard_proto::cluster::v1 as wire;
@@ -60,7 +61,18 @@ struct ScimResponse {
 }
 
 /// Handles a request whose path begins with [`PREFIX`]. `who` is the result of authenticating the request.
-pub async fn handle(identity: &Identity, who: Result<Principal, Status>, request: Request<Bytes>) -> Response<Bytes> {
+///
+/// The future is boxed here, so that it is compiled with this crate, which is optimised less than its caller.
+#[inline(never)]
+pub fn handle(
+    identity: &Identity,
+    who: Result<Principal, Status>,
+    request: Request<Bytes>,
+) -> BoxFuture<'_, Response<Bytes>> {
+    Box::pin(respond(identity, who, request))
+}
+
+async fn respond(identity: &Identity, who: Result<Principal, Status>, request: Request<Bytes>) -> Response<Bytes> {
     let scim_response = match who.and_then(|who| Scim::of(identity, who, request.headers())) {
         Ok(scim) => scim.serve(&request).await,
         Err(status) => Err(status.into()),

@@ -9,6 +9,7 @@ mod policy;
 mod rooms;
 
 use bytes::Bytes;
+use futures_util::future::BoxFuture;
 use hansard_domain::Refusal;
 use hansard_proto::cluster::v1::Read;
 use hansard_proto::methods::Unary;
@@ -24,14 +25,14 @@ use super::Cx;
 macro_rules! translated {
     ($($request:ident => $translate:path $([$more:ident])?,)*) => {
         /// Returns the public response of one shard.
-        pub(super) async fn read(cx: &Cx<'_>, target: Target, read: Read) -> Result<Bytes, Fault> {
+        pub(super) fn read<'a>(cx: &'a Cx<'a>, target: Target, read: Read) -> BoxFuture<'a, Result<Bytes, Fault>> {
             match read.method.as_str() {
-                $(v1::$request::PATH => {
+                $(v1::$request::PATH => Box::pin(async move {
                     let request = v1::$request::decode(read.request).map_err(|_| unexpected_response())?;
                     Ok($translate(cx, target, request $(, read.$more)?).await?.encode_to_vec().into())
-                })*
+                }),)*
                 // Methods that these releases lack require a later feature level.
-                _ => Err(Fault::Node(status::from_refusal(Refusal::LevelTooLow))),
+                _ => Box::pin(std::future::ready(Err(Fault::Node(status::from_refusal(Refusal::LevelTooLow))))),
             }
         }
     };

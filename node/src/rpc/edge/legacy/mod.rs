@@ -5,39 +5,39 @@ mod audit;
 mod people;
 mod rooms;
 
-use hansard_proto::{
-    cluster::v1::{ReadPolicy, node_call::Call, node_reply::Outcome, read_policy::About},
-    rpc::Status,
+use hansard_proto::cluster::v1::{ReadPolicy, node_call::Call, node_reply::Outcome, read_policy::About};
+
+use super::{
+    handler::{Handler, handler},
+    reads::ReadContext,
 };
 
-use super::reads::ReadContext;
-
-/// Handles a legacy read. Returns `None` for any other call.
-pub(super) async fn handle(cx: &ReadContext<'_>, call: &Call) -> Result<Option<Outcome>, Status> {
-    Ok(Some(match call {
-        Call::ReadRoom(params) => Outcome::Room(rooms::get(cx, params).await?),
-        Call::ScanRooms(params) => Outcome::Rooms(rooms::list(cx, params).await?),
-        Call::ScanMembers(params) => Outcome::Members(rooms::members(cx, params).await?),
-        Call::ReadUnread(params) => Outcome::Unread(rooms::unread(cx, params).await?),
-        Call::ReadThread(params) => Outcome::Thread(rooms::thread(cx, params).await?),
-        Call::ReadPins(params) => Outcome::Pins(rooms::pins(cx, params).await?),
-        Call::ReadMentions(params) => Outcome::Mentions(rooms::mentions(cx, params).await?),
-        Call::ScanActs(params) => Outcome::Acts(people::approvals(cx, params).await?),
+/// Returns the handler of a legacy read, or `None` for any other call.
+pub(super) fn handle<'a>(cx: &'a ReadContext<'a>, call: &'a Call) -> Option<Handler<'a>> {
+    Some(match call {
+        Call::ReadRoom(params) => handler(rooms::get(cx, params), Outcome::Room),
+        Call::ScanRooms(params) => handler(rooms::list(cx, params), Outcome::Rooms),
+        Call::ScanMembers(params) => handler(rooms::members(cx, params), Outcome::Members),
+        Call::ReadUnread(params) => handler(rooms::unread(cx, params), Outcome::Unread),
+        Call::ReadThread(params) => handler(rooms::thread(cx, params), Outcome::Thread),
+        Call::ReadPins(params) => handler(rooms::pins(cx, params), Outcome::Pins),
+        Call::ReadMentions(params) => handler(rooms::mentions(cx, params), Outcome::Mentions),
+        Call::ScanActs(params) => handler(people::approvals(cx, params), Outcome::Acts),
         Call::ReadPolicy(ReadPolicy { about: Some(About::Contacts(params)) }) => {
-            Outcome::Policy(people::contacts(cx, params).await?)
+            handler(people::contacts(cx, params), Outcome::Policy)
         }
         Call::ReadPolicy(ReadPolicy { about: Some(About::Asks(params)) }) => {
-            Outcome::Policy(people::contact_requests(cx, params).await?)
+            handler(people::contact_requests(cx, params), Outcome::Policy)
         }
-        Call::ScanStopped(params) => Outcome::Stopped(audit::stopped(cx, params).await?),
-        Call::ReadSigners(params) => Outcome::RecordEntries(audit::signers(cx, params).await?),
-        Call::ReadHashes(params) => Outcome::Hashes(audit::hashes(cx, params).await?),
-        Call::ReadRecordCheckpoint(params) => Outcome::RecordCheckpoint(audit::checkpoint(cx, params).await?),
-        Call::LookAtShard(params) if params.seqs.is_empty() => Outcome::Look(audit::access(cx, params).await?),
-        Call::AskReview(params) if params.decide.is_none() => Outcome::Reviews(audit::reviews(cx, params).await?),
+        Call::ScanStopped(params) => handler(audit::stopped(cx, params), Outcome::Stopped),
+        Call::ReadSigners(params) => handler(audit::signers(cx, params), Outcome::RecordEntries),
+        Call::ReadHashes(params) => handler(audit::hashes(cx, params), Outcome::Hashes),
+        Call::ReadRecordCheckpoint(params) => handler(audit::checkpoint(cx, params), Outcome::RecordCheckpoint),
+        Call::LookAtShard(params) if params.seqs.is_empty() => handler(audit::access(cx, params), Outcome::Look),
+        Call::AskReview(params) if params.decide.is_none() => handler(audit::reviews(cx, params), Outcome::Reviews),
         Call::Quarantine(params) if params.release.is_none() => {
-            Outcome::Quarantine(audit::quarantine(cx, params).await?)
+            handler(audit::quarantine(cx, params), Outcome::Quarantine)
         }
-        _ => return Ok(None),
-    }))
+        _ => return None,
+    })
 }

@@ -6,7 +6,11 @@
 use std::sync::atomic::{AtomicUsize, Ordering};
 
 use bytes::Bytes;
-use futures_util::{FutureExt, StreamExt, future::join_all, stream};
+use futures_util::{
+    FutureExt, StreamExt,
+    future::{BoxFuture, join_all},
+    stream,
+};
 use hansard_domain::limits::MAX_SHARDS;
 use hansard_proto::{
     cluster::v1::{self as wire, node_call::Call},
@@ -79,8 +83,8 @@ pub(crate) async fn handle(
     }
 
     let responses = match batch.limit {
-        0 => read_each(cx, batch).await?,
-        _ => dispatch_list(cx, batch, confirmed).await?,
+        0 => Box::pin(read_each(cx, batch)).await?,
+        _ => dispatch_list(cx, batch, confirmed)?.await?,
     };
     Ok(wire::ShardResponses {
         shards: responses.into_iter().map(|response| wire::ShardResponse { response }).collect(),
@@ -121,27 +125,27 @@ async fn read_one(cx: &ReadContext<'_>, call: wire::NodeCall, read: wire::Read) 
 
 macro_rules! listed {
     (ListUnreadRequest, $cx:ident, $batch:ident, $confirmed:ident) => {
-        Box::pin(read_list::<v1::ListUnreadRequest>($cx, $batch, $confirmed)).await
+        Box::pin(read_list::<v1::ListUnreadRequest>($cx, $batch, $confirmed))
     };
     ($request:ident, $cx:ident, $batch:ident, $confirmed:ident) => {
-        Err(unknown(&$batch.method))
+        return Err(unknown(&$batch.method))
     };
     ($request:ident, $cx:ident, $batch:ident, $confirmed:ident, $($list:tt)*) => {
-        Box::pin(read_list::<v1::$request>($cx, $batch, $confirmed)).await
+        Box::pin(read_list::<v1::$request>($cx, $batch, $confirmed))
     };
 }
 
 macro_rules! dispatch_lists {
     ($($request:ident: $scope:ident, $weight:ident, $place:ident $(($($list:tt)*))? $(, $flag:ident)*;)*) => {
-        async fn dispatch_list(
-            cx: &ReadContext<'_>,
-            batch: &wire::ReadShards,
+        fn dispatch_list<'a>(
+            cx: &'a ReadContext<'a>,
+            batch: &'a wire::ReadShards,
             confirmed: Confirmed,
-        ) -> Result<Vec<Option<Bytes>>, Status> {
-            match batch.method.as_str() {
+        ) -> Result<BoxFuture<'a, Result<Vec<Option<Bytes>>, Status>>, Status> {
+            Ok(match batch.method.as_str() {
                 $(v1::$request::PATH => listed!($request, cx, batch, confirmed $(, $($list)*)?),)*
-                later => Err(unknown(later)),
-            }
+                later => return Err(unknown(later)),
+            })
         }
     };
 }

@@ -28,7 +28,10 @@ mod sync_rooms;
 
 pub(super) use context::ReadContext;
 
+use std::future::ready;
+
 use bytes::Bytes;
+use futures_util::future::BoxFuture;
 use hansard_domain::{Entry, RoomId, limits::MAX_PAGE, meta::MetaView, read::Listing};
 use hansard_proto::{
     cluster::v1 as wire,
@@ -50,7 +53,7 @@ pub(super) trait Read: Unary {
     /// Checks permissions that are stored in `meta`, once for all shards of a call. A list that spans all shards must
     /// check them here, because its `read` may await only [`ReadContext::rows`].
     fn authorize(&self, _cx: &ReadContext<'_>) -> impl Future<Output = Result<(), Status>> + Send {
-        std::future::ready(Ok(()))
+        ready(Ok(()))
     }
 
     /// Returns one request for each of these shards. A large request gives each shard only the part that concerns it.
@@ -65,20 +68,20 @@ pub(super) trait Read: Unary {
 
 macro_rules! placed {
     (Router, $request:ident, $cx:ident, $read:ident) => {
-        Err(unknown(&$read.method))
+        Box::pin(ready(Err(unknown(&$read.method))))
     };
     ($place:ident, $request:ident, $cx:ident, $read:ident) => {
-        Box::pin(decode_and_read::<v1::$request>($cx, $read.request.clone())).await
+        decode_and_read::<v1::$request>($cx, $read.request.clone())
     };
 }
 
 macro_rules! dispatch {
     ($($request:ident: $scope:ident, $weight:ident, $place:ident $(($($list:tt)*))? $(, $flag:ident)*;)*) => {
         /// Dispatches a public read to its handler, and returns the encoded response.
-        pub(super) async fn handle(cx: &ReadContext<'_>, read: &wire::Read) -> Result<Bytes, Status> {
+        pub(super) fn handle<'a>(cx: &'a ReadContext<'a>, read: &wire::Read) -> BoxFuture<'a, Result<Bytes, Status>> {
             match read.method.as_str() {
                 $(v1::$request::PATH => placed!($place, $request, cx, read),)*
-                later => Err(unknown(later)),
+                later => Box::pin(ready(Err(unknown(later)))),
             }
         }
     };
@@ -86,10 +89,13 @@ macro_rules! dispatch {
 
 with_methods!(dispatch);
 
-async fn decode_and_read<M: Read>(cx: &ReadContext<'_>, request: Bytes) -> Result<Bytes, Status> {
-    let request: M = decode(request)?;
-    request.authorize(cx).await?;
-    Ok(request.read(cx).await?.encode_to_vec().into())
+#[inline(never)]
+fn decode_and_read<'a, M: Read + 'a>(cx: &'a ReadContext<'a>, request: Bytes) -> BoxFuture<'a, Result<Bytes, Status>> {
+    Box::pin(async move {
+        let request: M = decode(request)?;
+        request.authorize(cx).await?;
+        Ok(request.read(cx).await?.encode_to_vec().into())
+    })
 }
 
 fn decode<M: Unary>(request: Bytes) -> Result<M, Status> {

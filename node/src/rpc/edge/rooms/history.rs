@@ -8,11 +8,7 @@ use hansard_domain::{
     limits::{MAX_PAGE_BYTES, MAX_STALENESS_MS},
     read::{self, HistoryRequest},
 };
-use hansard_proto::{
-    cluster::v1::{self as wire, node_call::Call},
-    convert::id_of_bytes,
-    rpc::Status,
-};
+use hansard_proto::{cluster::v1 as wire, convert::id_of_bytes, rpc::Status};
 use hansard_storage::{ShardRows, StoreError};
 
 use crate::{
@@ -31,7 +27,7 @@ pub(crate) async fn read(
     let query = query(shard, principal, params)?;
     let (page, age) = match max_staleness.is_zero() {
         true => (replicas::read(shard, query).await?, Duration::ZERO),
-        false => follower_reads::read(node, shard, max_staleness, query).await?,
+        false => Box::pin(follower_reads::read(node, shard, max_staleness, query)).await?,
     };
     Ok(page_to_wire(page, age))
 }
@@ -73,34 +69,23 @@ pub(crate) fn page_to_wire(page: read::Page, age: Duration) -> wire::HistoryPage
     }
 }
 
-/// Refuses a file read with `RoomUnknown` if the policy hides the public room from the caller.
-pub(crate) async fn check_room_visible(
-    node: &Node,
-    shard: &ShardHandle,
-    principal: Principal,
-    call: &Call,
-) -> Result<(), Status> {
-    let room = match call {
-        _ if node.member.host.rules().version() == 0 => return Ok(()),
-        Call::ReadFile(params) => &params.room,
-        _ => return Ok(()),
-    };
-    let (room, rules): (RoomId, _) = (id_of_bytes("room", room)?, shard.clone());
-    let query = move |rows: &ShardRows| {
-        Ok(if rules.is_visible_to(rows, principal.person, room, false)? { Ok(()) } else { Err(Refusal::RoomUnknown) })
-    };
-    replicas::read(shard, query).await
-}
-
-/// Returns a file's metadata and key, if the user may open the file.
+/// Returns a file's metadata and key, if the user may open the file. A public room that the policy hides from the user
+/// is reported as unknown.
 pub(crate) async fn read_file(
+    node: &Node,
     shard: &ShardHandle,
     principal: Principal,
     params: &wire::ReadFile,
 ) -> Result<wire::FileView, Status> {
     let room: RoomId = id_of_bytes("room", &params.room)?;
     let (seq, place) = (params.seq, params.place as usize);
-    let query = move |rows: &ShardRows| read::file(rows, principal.person, room, seq, place);
+    let (has_policy, rules) = (node.member.host.rules().version() > 0, shard.clone());
+    let query = move |rows: &ShardRows| {
+        if has_policy && !rules.is_visible_to(rows, principal.person, room, false)? {
+            return Ok(Err(Refusal::RoomUnknown));
+        }
+        read::file(rows, principal.person, room, seq, place)
+    };
     let file = replicas::read(shard, query).await?;
     Ok(wire::FileView { file: files_text(&[file]) })
 }

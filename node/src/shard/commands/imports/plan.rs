@@ -179,7 +179,7 @@ impl Plan {
         action: &Action,
         content: &Content,
     ) -> Result<Option<Box<Review>>, StoreError> {
-        let ShardHandle { rules, room_policy, .. } = &self.shard;
+        let (rules, room_policy) = (&self.shard.rules, &self.shard.room_policy);
         let Some(screen) = rules.screen() else { return Ok(None) };
         let found = screen.find(content);
         if found.is_empty() {
