@@ -33,6 +33,11 @@ impl Admission {
         self.admitted.load(Ordering::Relaxed)
     }
 
+    /// Returns the replica's newest term, if it is admitted. The term rises before the replica grants a vote in it.
+    pub(crate) fn term(&self) -> Option<u64> {
+        self.log.vote().filter(|_| self.is_admitted()).map(|vote| vote.term)
+    }
+
     /// Whether the replica may stand for election. It may not while its log is behind the log of the replica that it
     /// replaced on this node. Nor may it while its log ends before a forced failover, because that log lists outdated
     /// voters.

@@ -31,7 +31,7 @@ pub fn stored_membership(bytes: &[u8]) -> Result<Vec<u8>, PayloadError> {
 pub fn consensus_request(bytes: &[u8]) -> RoundTripResult {
     let mut request = wire::ConsensusRequest::decode(bytes)?;
     request.call = match request.call.take() {
-        None => None,
+        call @ (None | Some(Call::CheckTerms(_))) => call,
         Some(Call::Append(append)) => Some(Call::Append({
             let append = convert::to_append(append)?;
             convert::from_append(&append, append.leader_commit)

@@ -4,20 +4,23 @@
 //! their senders wait when too many bytes are queued. A request whose caller has given up is never sent, because on a
 //! slow link it would delay its own retry.
 
-use std::collections::{HashMap, VecDeque};
+use std::collections::{BTreeSet, HashMap, VecDeque};
 use std::pin::Pin;
-use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard};
 use std::task::{Context, Poll, Waker};
 use std::time::Duration;
 
 use bytes::Bytes;
-use futures_util::Stream;
+use futures_util::future::Shared;
+use futures_util::{FutureExt, Stream};
 use hansard_domain::ShardId;
 use hansard_proto::cluster::v1 as wire;
 use hansard_proto::cluster::v1::consensus_request::Call;
 use tokio::sync::{AcquireError, OwnedSemaphorePermit, Semaphore, oneshot};
 use tokio::time::Instant;
+
+use super::term_checks;
 
 /// The maximum total size of queued appends. Above it, the link is not keeping up with its shards, and senders wait.
 const MAX_QUEUED_BYTES: usize = 8 << 20;
@@ -39,6 +42,8 @@ pub(super) struct Link {
     next_id: AtomicU64,
     /// The peer's verified site on this stream's connection, if it has one.
     pub(super) site: Mutex<Option<String>>,
+    /// Whether the peer runs a release that cannot check terms.
+    pub(super) lacks_term_checks: AtomicBool,
     /// `None` once the stream has closed.
     open: Mutex<Option<Open>>,
 }
@@ -53,6 +58,16 @@ struct Queued {
     _permit: OwnedSemaphorePermit,
 }
 
+pub(super) type SharedResponse = Shared<oneshot::Receiver<wire::ConsensusResponse>>;
+
+/// The next check of terms. Callers add to it until it is sent, and share its response.
+struct TermCheck {
+    id: u64,
+    terms: BTreeSet<(ShardId, u64)>,
+    response: oneshot::Sender<wire::ConsensusResponse>,
+    shared: SharedResponse,
+}
+
 struct Sent {
     response: oneshot::Sender<wire::ConsensusResponse>,
     sent_at: Instant,
@@ -62,6 +77,8 @@ struct Sent {
 #[derive(Default)]
 struct Open {
     heartbeat_due: bool,
+    term_check: Option<TermCheck>,
+    has_just_checked: bool,
     urgent: VecDeque<Queued>,
     /// Appends with entries, and requests that must not overtake them.
     ordered: VecDeque<Queued>,
@@ -87,6 +104,7 @@ impl Link {
             urgent_capacity: Arc::new(Semaphore::new(MAX_QUEUED_URGENT)),
             next_id: AtomicU64::new(1),
             site: Mutex::default(),
+            lacks_term_checks: AtomicBool::new(false),
             open: Mutex::new(Some(Open::default())),
         });
         (link.clone(), Outgoing(link))
@@ -135,6 +153,27 @@ impl Link {
         };
         wake(reader);
         Some(Receipt { arrival, response: awaited })
+    }
+
+    /// Adds terms to the next check, and returns its response and whether the check is new. Returns `None` if the stream
+    /// has closed.
+    pub(super) fn check_terms(
+        &self,
+        terms: &mut dyn Iterator<Item = (ShardId, u64)>,
+    ) -> Option<(SharedResponse, bool)> {
+        let (checking, reader) = {
+            let mut open = self.open();
+            let open = open.as_mut()?;
+            let is_new = open.term_check.is_none();
+            let check = open.term_check.get_or_insert_with(|| {
+                let (id, (response, awaited)) = (self.next_id.fetch_add(1, Ordering::Relaxed), oneshot::channel());
+                TermCheck { id, terms: BTreeSet::new(), response, shared: awaited.shared() }
+            });
+            check.terms.extend(terms);
+            ((check.shared.clone(), is_new), open.reader.take())
+        };
+        wake(reader);
+        Some(checking)
     }
 
     /// Acquires queue capacity for an append, in the order of the calls.
@@ -186,12 +225,27 @@ impl Open {
         if std::mem::take(&mut self.heartbeat_due) {
             return Some(wire::ConsensusRequest::default());
         }
+        // A check precedes one request at most, so that a stream of reads cannot hold back appends.
+        if !std::mem::take(&mut self.has_just_checked)
+            && let Some(check) = self.take_term_check(now)
+        {
+            return Some(check);
+        }
         while let Some(queued) = self.urgent.pop_front().or_else(|| self.ordered.pop_front()) {
             if !queued.response.is_closed() {
                 return Some(self.mark_sent(queued, now));
             }
         }
-        None
+        self.take_term_check(now)
+    }
+
+    fn take_term_check(&mut self, now: Instant) -> Option<wire::ConsensusRequest> {
+        let TermCheck { id, terms, response, .. } = self.term_check.take()?;
+        self.has_just_checked = true;
+        self.waiting.insert(id, Sent { response, sent_at: now, bytes: 0 });
+        let (shard, call) =
+            (hansard_proto::convert::bytes(ShardId::META), Call::CheckTerms(term_checks::request(terms)));
+        Some(wire::ConsensusRequest { id, shard, call: Some(call) })
     }
 
     fn mark_sent(&mut self, queued: Queued, now: Instant) -> wire::ConsensusRequest {
@@ -262,7 +316,7 @@ fn wake(reader: Option<Waker>) {
 
 #[cfg(test)]
 mod tests {
-    use futures_util::{FutureExt, StreamExt};
+    use futures_util::StreamExt;
 
     use super::*;
 
@@ -387,6 +441,21 @@ mod tests {
             fourth.arrival.expect("appends have an arrival time").await,
             Ok(Instant::now() + Duration::from_secs(1))
         );
+    }
+
+    // Promise reads-are-fresh.
+    #[tokio::test]
+    async fn readers_share_a_term_check_only_until_it_is_sent() {
+        let (link, mut outgoing) = Link::new();
+        let check = |shard| link.check_terms(&mut std::iter::once((shard, 3))).expect("the stream is open").0;
+        let early = [check(SHARD), check(OTHER), check(SHARD)];
+        let sent = outgoing.next().await.expect("a request");
+        assert_eq!(sent.call, Some(Call::CheckTerms(term_checks::request([(SHARD, 3), (OTHER, 3)].into()))));
+        let (late, _append) = (check(SHARD), send(&link, SHARD, append(0, 1)).await);
+        response(&link, sent.id);
+        assert!(early.into_iter().all(|response| response.now_or_never().is_some()));
+        assert!(late.now_or_never().is_none());
+        assert_eq!(written(&mut outgoing), [3, 2], "checks and appends take turns");
     }
 
     #[tokio::test(start_paused = true)]

@@ -24,6 +24,7 @@ use super::detector::{Detector, MISSED_HEARTBEATS};
 use super::handshake::Handshake;
 use super::link::{Link, Receipt};
 use super::node_info::NodeInfo;
+use super::term_checks::Checked;
 use crate::ticks::Ticks;
 
 /// The initial delay before reconnecting, doubled up to [`MAX_BACKOFF`].
@@ -148,6 +149,37 @@ impl Peers {
     pub(crate) fn record_longest_write(&self, node: u64, longest: Duration) {
         if let Some(peer) = self.peers.lock().expect("lock not poisoned").get(&node) {
             peer.disk_allowance_ms.store((longest * 2).min(MAX_DISK_ALLOWANCE).as_millis() as u64, Ordering::Relaxed);
+        }
+    }
+
+    /// Asks a node whether its replicas are in these terms.
+    pub(super) fn check_terms(
+        &self,
+        node: u64,
+        terms: &mut dyn Iterator<Item = (ShardId, u64)>,
+    ) -> impl Future<Output = Checked> + use<> {
+        let link = self.peers.lock().expect("lock not poisoned").get(&node).and_then(|peer| peer.link());
+        let asked = link.ok_or(Checked::Disconnected).and_then(|link| {
+            if link.lacks_term_checks.load(Ordering::Relaxed) {
+                return Err(Checked::Unsupported);
+            }
+            let (response, is_new) = link.check_terms(terms).ok_or(Checked::Disconnected)?;
+            self.sent.all.fetch_add(u64::from(is_new), Ordering::Relaxed);
+            Ok((link, response))
+        });
+        async move {
+            let (link, response) = match asked {
+                Ok(asked) => asked,
+                Err(failed) => return failed,
+            };
+            match response.await.map(|response| response.answer) {
+                Ok(Some(wire::consensus_response::Answer::CheckTerms(checked))) => Checked::Except(checked.denied),
+                Ok(_) => {
+                    link.lacks_term_checks.store(true, Ordering::Relaxed);
+                    Checked::Unsupported
+                }
+                Err(_) => Checked::Disconnected,
+            }
         }
     }
 

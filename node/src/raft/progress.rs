@@ -61,6 +61,11 @@ impl Progress {
         self.applied.subscribe()
     }
 
+    /// Returns the term and index of the last applied entry.
+    pub(crate) fn last_applied(&self) -> (u64, u64) {
+        *self.applied.borrow()
+    }
+
     /// Returns the audit log's size as of the last applied entry.
     pub fn record_size(&self) -> u64 {
         self.record.lock().expect("lock not poisoned").size()

@@ -23,6 +23,7 @@ use tonic::Status;
 use super::detector::{Detector, InboundStream};
 use super::lease;
 pub use super::receive_snapshot::{Stores, install_snapshot, offer_snapshot};
+use super::term_checks;
 use super::types::{Group, LogId};
 use super::wire as convert;
 
@@ -39,6 +40,9 @@ pub trait Groups: Send + Sync + 'static {
 
     /// Returns the log id that a candidate's log must reach to get this node's vote.
     fn min_candidate_log_id(&self, shard: ShardId) -> Option<LogId>;
+
+    /// Returns the replica's newest term, or `None` if it may not take part in consensus.
+    fn term(&self, shard: ShardId) -> Option<u64>;
 }
 
 /// Serves one peer's consensus stream, which the failure detector counts as open until it ends.
@@ -86,6 +90,10 @@ impl<G: Groups> Dispatcher<G> {
         let id = request.id;
         let Some(shard) = shard_id(&request.shard) else { return self.refuse(id, "invalid shard id").await };
         let Some(call) = request.call else { return self.refuse(id, "empty request").await };
+        if let Call::CheckTerms(check) = call {
+            let answer = term_checks::answer(check, |shard| self.groups.term(shard));
+            return self.respond(id, Answer::CheckTerms(answer)).await;
+        }
         let Some(group) = self.groups.group(shard) else {
             self.appends.remove(&shard);
             return self.refuse(id, "the shard is not running on this node").await;
@@ -131,8 +139,11 @@ impl<G: Groups> Dispatcher<G> {
     }
 
     async fn refuse(&self, id: u64, reason: &str) -> Result<(), StreamClosed> {
-        let answer = Some(Answer::Unavailable(reason.to_owned()));
-        self.responses.send(wire::ConsensusResponse { id, answer }).await.map_err(|_| StreamClosed)
+        self.respond(id, Answer::Unavailable(reason.to_owned())).await
+    }
+
+    async fn respond(&self, id: u64, answer: Answer) -> Result<(), StreamClosed> {
+        self.responses.send(wire::ConsensusResponse { id, answer: Some(answer) }).await.map_err(|_| StreamClosed)
     }
 }
 
@@ -230,7 +241,7 @@ async fn serve(
             let response = group.handle_transfer_leader(request).await.map_err(text)?;
             Ok(Answer::HandOver(convert::from_handed_over(&response, &from)))
         }
-        Call::Append(_) => Err("append request received outside the append queue".to_owned()),
+        Call::Append(_) | Call::CheckTerms(_) => Err("the dispatcher handles this request".to_owned()),
     }
 }
 

@@ -376,10 +376,9 @@ impl ShardHost {
         let group = Group::new(local.id, config, network, log, machine).await;
         let group = group.map_err(|error| HostError::Group { shard, reason: error.to_string() })?;
         let names = Names::of(self.meta().map(|meta| meta.view()));
-        let (detector, readers) = (peers.detector().clone(), self.readers.clone());
-        let (consensus, clock) =
-            (Consensus { group, progress, admission, names, ticks: peers.ticks }, clocks.clock().clone());
-        let replica = Replica::start(shard, consensus, store, detector, readers, clock, tuning.clone());
+        let (readers, clock) = (self.readers.clone(), clocks.clock().clone());
+        let consensus = Consensus { group, progress, admission, names, peers: peers.clone() };
+        let replica = Replica::start(shard, consensus, store, readers, clock, tuning.clone());
         let seams = Seams { clocks: clocks.clone(), entropy: entropy.clone() };
         let guard = HomeGuard::new(replica, self.lease.clone(), peers.detector().clone());
         Ok(if shard == ShardId::META {
@@ -471,6 +470,10 @@ impl Groups for ShardHost {
 
     fn min_candidate_log_id(&self, shard: ShardId) -> Option<LogId> {
         self.shards.lock().expect("lock not poisoned").get(&shard)?.replica().admission().min_candidate_log_id()
+    }
+
+    fn term(&self, shard: ShardId) -> Option<u64> {
+        self.shards.lock().expect("lock not poisoned").get(&shard)?.replica().admission().term()
     }
 }
 

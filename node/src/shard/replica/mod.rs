@@ -6,6 +6,7 @@ pub(super) mod lag;
 pub(super) mod leadership;
 mod membership;
 pub(super) mod names;
+mod read_index;
 pub(super) mod readers;
 mod reading;
 mod reads;
@@ -21,7 +22,7 @@ use hansard_runtime::Clock;
 use hansard_storage::{ShardRows, ShardStore, StoreError};
 use openraft::RaftState;
 use openraft::async_runtime::watch::WatchReceiver;
-use tokio::sync::{OwnedRwLockWriteGuard, RwLock, mpsc, oneshot, watch};
+use tokio::sync::{OwnedRwLockWriteGuard, RwLock, mpsc, watch};
 
 use self::freshness::Freshness;
 use super::error::{ProposeError, ReadError};
@@ -31,10 +32,10 @@ use self::leadership::Leadership;
 use self::names::Names;
 use self::readers::Readers;
 use self::reading::{AnyQuery, AnyValue, Reading};
-use self::reads::{Reader, Unconfirmed};
+use self::reads::Reader;
 use self::succession::Succession;
 use crate::raft::types::{Group, Types};
-use crate::raft::{Admission, CATCH_UP_LAG, Detector, NodeInfo, Progress, RecordHead, Tuning};
+use crate::raft::{Admission, CATCH_UP_LAG, Detector, NodeInfo, Peers, Progress, RecordHead, Tuning};
 use crate::ticks::Ticks;
 
 /// How long a stale read waits for apply to reach the leader's index. Beyond that, asking the leader is faster.
@@ -46,7 +47,7 @@ pub(super) struct Consensus {
     pub(super) progress: Arc<Progress>,
     pub(super) admission: Admission,
     pub(super) names: Names,
-    pub(super) ticks: Ticks,
+    pub(super) peers: Arc<Peers>,
 }
 
 /// This node's replica of a shard. Clones are handles to the same replica.
@@ -63,6 +64,7 @@ pub(super) struct Inner {
     pub(super) tuning: Tuning,
     pub(super) ticks: Ticks,
     detector: Arc<Detector>,
+    peers: Arc<Peers>,
     leadership: watch::Receiver<Leadership>,
     reads: mpsc::Sender<Reader>,
     readers: Arc<Readers>,
@@ -94,12 +96,12 @@ impl Replica {
         id: ShardId,
         consensus: Consensus,
         store: ShardStore,
-        detector: Arc<Detector>,
         readers: Arc<Readers>,
         clock: Arc<dyn Clock>,
         tuning: Tuning,
     ) -> Replica {
-        let Consensus { group, progress, admission, names, ticks } = consensus;
+        let Consensus { group, progress, admission, names, peers } = consensus;
+        let (detector, ticks) = (peers.detector().clone(), peers.ticks);
         let (leadership_tx, leadership) = watch::channel(Leadership::default());
         let (reads, queue) = mpsc::channel(reads::MAX_QUEUED);
         let watch = leadership::Watch {
@@ -127,6 +129,7 @@ impl Replica {
                 tuning,
                 ticks,
                 detector,
+                peers,
                 leadership,
                 reads,
                 readers,
@@ -187,21 +190,6 @@ impl Replica {
 
     pub fn progress(&self) -> &Progress {
         &self.inner.progress
-    }
-
-    /// Waits until the local rows contain every write that was acknowledged before the call, after a quorum has
-    /// confirmed that this replica leads. Concurrent readers share one confirmation.
-    ///
-    /// # Errors
-    /// Fails if this replica is not the leader, no quorum responds within the election timeout, too many reads are
-    /// queued, or the shard has stopped.
-    pub async fn read_index(&self) -> Result<(), ReadError> {
-        let (confirmed, wait) = oneshot::channel();
-        self.inner.reads.try_send(confirmed).map_err(|error| match error {
-            mpsc::error::TrySendError::Full(_) => ReadError::Overloaded,
-            mpsc::error::TrySendError::Closed(_) => ReadError::Stopped,
-        })?;
-        wait.await.unwrap_or(Err(Unconfirmed::Stopped)).map_err(ReadError::from)
     }
 
     /// Performs a linearizable read of the rows.

@@ -1,14 +1,13 @@
-//! Linearizable reads. All waiting readers share one confirmation by a quorum.
+//! Gets read indexes from a Raft group. All waiting readers share one confirmation by a quorum.
 
 use std::sync::Arc;
 
-use hansard_domain::bug::{self, Bug};
 use openraft::ReadPolicy;
 use openraft::errors::{LinearizableReadError, RaftError};
 use tokio::sync::{Semaphore, mpsc, oneshot};
 
-use crate::raft::Progress;
 use crate::raft::types::Group;
+use crate::raft::Progress;
 use crate::shard::error::ReadError;
 
 /// The maximum number of reads that wait for a confirmation. Further reads are rejected.
@@ -61,9 +60,6 @@ pub(super) async fn confirm(group: Group, progress: Arc<Progress>, mut queue: mp
 
 /// Gets a read index confirmed by a quorum, and waits until this replica has applied it.
 async fn one_round(group: &Group, progress: &Progress) -> Result<(), Unconfirmed> {
-    if bug::is(Bug::StaleReads) {
-        return Ok(());
-    }
     let linearizer = group.get_read_linearizer(ReadPolicy::ReadIndex).await.map_err(|error| match error {
         RaftError::APIError(LinearizableReadError::ForwardToLeader(to)) => Unconfirmed::NotLeader(to.leader_id),
         RaftError::APIError(LinearizableReadError::QuorumNotEnough(_)) => Unconfirmed::NoQuorum,

@@ -319,6 +319,10 @@ impl Groups for WeakHost {
     fn min_candidate_log_id(&self, shard: ShardId) -> Option<LogId> {
         self.host.upgrade()?.min_candidate_log_id(shard)
     }
+
+    fn term(&self, shard: ShardId) -> Option<u64> {
+        self.host.upgrade()?.term(shard)
+    }
 }
 
 impl Stores for WeakHost {

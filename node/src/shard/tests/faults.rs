@@ -81,6 +81,26 @@ async fn partitioned_leader_stops_serving_and_is_replaced() {
     assert_ne!(old.leadership().borrow().leader, Some(cluster.nodes[partitioned].info.id));
 }
 
+// Promise reads-are-fresh.
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn idle_leader_confirms_reads_without_its_raft_group() {
+    let cluster = Cluster::with_room(Kind::Simulated, tuning()).await;
+    cluster.settled().await;
+    let leader = cluster.nodes[cluster.leader().await].shard();
+    // This blocks the leader's Raft group, and nothing else.
+    let (resume, resumed) = std::sync::mpsc::channel::<()>();
+    let (block, blocked) = tokio::sync::oneshot::channel();
+    let pause = move |_: &_| {
+        let _ = block.send(());
+        let _ = tokio::task::block_in_place(|| resumed.recv());
+    };
+    leader.inner.group.external_request(pause).await.expect("the group runs");
+    blocked.await.expect("the group is blocked");
+    let read = tokio::time::timeout(TIMEOUT, leader.read_index()).await;
+    drop(resume);
+    assert!(matches!(read, Ok(Ok(()))), "{read:?}");
+}
+
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn responses_to_earlier_appends_do_not_confirm_a_read() {
     let tuning = Tuning { request_timeout: TIMEOUT, ..tuning() };

@@ -6,11 +6,7 @@
 use std::sync::atomic::{AtomicUsize, Ordering};
 
 use bytes::Bytes;
-use futures_util::{
-    FutureExt, StreamExt,
-    future::{BoxFuture, join_all},
-    stream,
-};
+use futures_util::{FutureExt, StreamExt, future::BoxFuture, stream};
 use hansard_domain::limits::MAX_SHARDS;
 use hansard_proto::{
     cluster::v1::{self as wire, node_call::Call},
@@ -33,7 +29,7 @@ use super::{
 use crate::{
     error::invalid,
     rpc::{replicas, reply},
-    shard::ShardHandle,
+    shard::{Replica, ShardHandle},
     state::Node,
 };
 
@@ -51,25 +47,17 @@ fn call_for(target: &wire::ShardRequest) -> wire::NodeCall {
     wire::NodeCall { shard: target.shard.clone(), epoch: target.epoch, ..wire::NodeCall::default() }
 }
 
-/// Confirms this node's leadership of a paged list's shards concurrently. Does nothing for other calls.
+/// Confirms this node's leadership of a paged list's shards. Does nothing for other calls.
 pub(crate) async fn confirm(node: &Node, call: &wire::NodeCall) -> Confirmed {
-    let mut confirmations = Vec::new();
-    if let Some(Call::ReadShards(batch)) = &call.call
-        && batch.limit > 0
-    {
-        let view = node.member.view();
-        for target in batch.shards.iter().take(MAX_SHARDS) {
-            let shard = view.as_ref().and_then(|view| replicas::addressed_shard(node, view, &call_for(target)).ok());
-            confirmations.push(confirm_shard(shard));
-        }
-    }
-    Confirmed(join_all(confirmations).await)
-}
-
-async fn confirm_shard(shard: Option<ShardHandle>) -> Option<ShardHandle> {
-    let shard = shard?;
-    shard.read_index().await.ok()?;
-    Some(shard)
+    let Some(Call::ReadShards(batch @ wire::ReadShards { limit: 1.., .. })) = &call.call else {
+        return Confirmed(Vec::new());
+    };
+    let view = node.member.view();
+    let addressed = |target| replicas::addressed_shard(node, view.as_ref()?, &call_for(target)).ok();
+    let shards: Vec<Option<ShardHandle>> = batch.shards.iter().take(MAX_SHARDS).map(addressed).collect();
+    let hosted: Vec<&Replica> = shards.iter().flatten().map(|shard| -> &Replica { shard }).collect();
+    let mut results = Box::pin(Replica::read_indexes(&hosted)).await.into_iter();
+    Confirmed(shards.into_iter().map(|shard| shard.filter(|_| matches!(results.next(), Some(Ok(()))))).collect())
 }
 
 /// Handles a batched read, and returns each shard's public response.
