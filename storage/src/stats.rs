@@ -66,6 +66,8 @@ stats! {
     backup_gaps,
     /// Bytes of keys and values read from the state, except by the verification.
     state_bytes_read,
+    /// Range scans of a shard's current rows that reached the engine.
+    state_scans,
 }
 
 impl Stats {

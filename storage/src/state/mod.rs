@@ -4,6 +4,7 @@ pub(crate) mod directory;
 pub(crate) mod former_replica;
 pub(crate) mod pending_erasures;
 pub(crate) mod tables;
+mod user_filter;
 mod verify;
 
 use std::sync::Arc;
@@ -18,6 +19,7 @@ use crate::engine::{EngineError, View, Visit};
 use crate::error::StoreError;
 use crate::log::Front;
 use crate::mark::{AppliedMark, LogPosition};
+use crate::stats::Stats;
 use directory::{Keyspace, PREFIX, row_key};
 use tables::{ShardTables, Tables};
 
@@ -185,6 +187,14 @@ impl Rows for ShardRows {
             return Err(StoreError::ShardGone);
         }
         let (keyspace, engine) = (current.row.keyspace, self.tables.engine.as_ref());
+        // Applying entries does not use the filter, so that all replicas read the same rows in the same way.
+        if self.is_reader {
+            let is_empty = current.users.rules_out((engine, keyspace), table, (from, to));
+            if is_empty.map_err(|error| self.tables.read_failed(error, true))? {
+                return Ok(());
+            }
+        }
+        Stats::add(&self.tables.stats().state_scans, 1);
         let (from, to) = range(keyspace, table, from, to);
         let scanned =
             scan(&self.tables, engine, keyspace, (&from, &to, reverse), &mut |key, value| visit(&key[PREFIX..], value));

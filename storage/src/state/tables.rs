@@ -12,6 +12,7 @@ use hansard_failpoint::{self as failpoint, Point};
 use super::directory::{self, Keyspace, ListedShard, ShardRow};
 use super::former_replica::FormerReplica;
 use super::pending_erasures::PendingErasures;
+use super::user_filter::UserFilter;
 use crate::disk::DiskLock;
 use crate::encryption::Encryptor;
 use crate::engine::{Engine, EngineError, WriteBatch, WriteOp};
@@ -27,6 +28,7 @@ use crate::stats::Stats;
 pub(crate) struct CurrentGeneration {
     pub(crate) row: ShardRow,
     pub(crate) removed: bool,
+    pub(super) users: UserFilter,
 }
 
 pub(crate) struct ShardTables {
@@ -147,7 +149,7 @@ impl Tables {
     /// Registers a shard from the directory. Its applied mark counts as durable.
     pub(crate) fn adopt(&self, id: ShardId, listed: ListedShard) {
         let durable = listed.mark.as_ref().map(AppliedMark::position);
-        let current = CurrentGeneration { row: listed.row, removed: false };
+        let current = CurrentGeneration { row: listed.row, removed: false, users: UserFilter::default() };
         let tables = ShardTables {
             id,
             current: RwLock::new(current),
@@ -235,6 +237,7 @@ impl Tables {
             if current.removed {
                 return Err(StoreError::ShardGone);
             }
+            current.users.add(&changes);
             current.row.keyspace
         };
         let before = shard.applied().map(|m| m.index);
@@ -333,6 +336,7 @@ impl Tables {
             shard.unfinished.set_partial(None);
             let old = current.row.keyspace;
             current.row = row;
+            current.users = UserFilter::default();
             // Set the mark under the lock, so that no reader sees the new rows with the old mark.
             shard.set_applied(mark);
             old

@@ -2,7 +2,7 @@
 //!
 //! A leader that has applied its whole log only has to know that it still leads. It asks the other voters for their
 //! terms, in a request that all its shards and readers share. Any other leader asks its Raft group for a read index,
-//! which the shard's waiting readers share (ADR 60).
+//! which the shard's waiting readers share (ADR 61).
 
 use futures_util::future::join_all;
 use hansard_domain::bug::{self, Bug};
