@@ -9,4 +9,4 @@ mod session;
 
 pub use codec::{BytesCodec, BytesIn};
 pub use link::{ProposeCall, put_call, take_message};
-pub use session::{AckFrame, SendFrame, ack, event, read_ack, read_send, send};
+pub use session::{AckFrame, SendFrame, ack, event, presence, read_ack, read_send, send};

@@ -1,17 +1,18 @@
-//! The fast encoding of a session's sends, acks and events.
+//! The fast encoding of a session's sends, acks, events and presences.
 
-use hansard_domain::{RequestId, RoomId};
+use hansard_domain::{PersonId, RequestId, RoomId};
 use prost::Message;
 use prost_types::Timestamp;
 
 use super::fields::{FieldBuffer, bytes_len, delimited_len, id_of_digits, number_len, take, take_number};
 use crate::convert::timestamp;
-use crate::v1::Event;
+use crate::v1::{Availability, Event};
 
-/// The field numbers of `ConnectRequest.send`, `ConnectResponse.ack` and `ConnectResponse.event`.
+/// The field numbers of `ConnectRequest.send`, and of `ack`, `event` and `presence` in `ConnectResponse`.
 const SEND: u32 = 2;
 const ACK: u32 = 2;
 const EVENT: u32 = 6;
+const PRESENCE: u32 = 9;
 
 /// A `ConnectRequest` that carries a `Send`.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -75,6 +76,15 @@ pub fn ack(request: RequestId, room: RoomId, seq: u64, time_us: i64) -> Vec<u8> 
     buffer.head(4, time);
     buffer.number(1, seconds);
     buffer.number(2, nanos);
+    buffer.take().to_vec()
+}
+
+/// Encodes a `ConnectResponse` that carries a `Presence` without `answer_at`.
+pub fn presence(person: PersonId, availability: Availability) -> Vec<u8> {
+    let mut buffer = FieldBuffer::new();
+    buffer.head(PRESENCE, 34 + number_len(availability as u64));
+    buffer.digits(1, person.as_bytes());
+    buffer.number(2, availability as u64);
     buffer.take().to_vec()
 }
 

@@ -151,6 +151,7 @@ impl Performer {
                     out.push(self.connection.codec.encode_bounded(*frame));
                 }
                 Effect::Ack(tag, committed) => out.push(self.connection.codec.ack(tag, committed)),
+                Effect::SendPresence(presence) => out.push(self.connection.codec.presence(presence)),
                 Effect::Event(event) => out.push(event.encoded(self.connection.codec)),
                 Effect::Admit(token) => self.admit(token),
                 Effect::Propose(proposal, spelling) => self.propose(proposal, spelling),

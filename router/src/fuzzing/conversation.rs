@@ -122,12 +122,13 @@ impl Conversation {
                 let mut effects = Vec::new();
                 self.session.on_soft(soft, &mut effects);
                 let frame = effects.into_iter().find_map(|effect| match effect {
-                    Effect::Send(frame) => Some(*frame),
+                    Effect::SendPresence(presence) => Some(presence.frame()),
                     _ => None,
                 });
                 RouterAction::Broadcast(frame.map(response))
             }
             Effect::Send(frame) => RouterAction::Respond(response(*frame)),
+            Effect::SendPresence(presence) => RouterAction::Respond(response(presence.frame())),
             Effect::End(end) => RouterAction::End(end.reconnect_frame().map(response)),
             Effect::Admit(_)
             | Effect::Attach(_)

@@ -6,8 +6,8 @@ use openraft::ReadPolicy;
 use openraft::errors::{LinearizableReadError, RaftError};
 use tokio::sync::{Semaphore, mpsc, oneshot};
 
-use crate::raft::types::Group;
 use crate::raft::Progress;
+use crate::raft::types::Group;
 use crate::shard::error::ReadError;
 
 /// The maximum number of reads that wait for a confirmation. Further reads are rejected.

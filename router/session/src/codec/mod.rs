@@ -3,9 +3,9 @@
 pub mod spelling;
 
 use bytes::Bytes;
-use hansard_domain::{RequestId, RoomId};
+use hansard_domain::{PersonId, RequestId, RoomId};
 use hansard_proto::v1::connect_response::Frame;
-use hansard_proto::v1::{Ack, ConnectRequest, ConnectResponse, Refusal, Reply, reply};
+use hansard_proto::v1::{Ack, Availability, ConnectRequest, ConnectResponse, Presence, Refusal, Reply, reply};
 use hansard_proto::{FrameIds, hot, json, status};
 use hansard_router_base::limits::REPLY_BYTES;
 use hansard_router_base::requests::proposal::{Committed, Proposal};
@@ -33,6 +33,23 @@ pub struct Tag {
     pub room: RoomId,
     /// How the client wrote the request's id.
     pub spelling: Spelling,
+}
+
+/// The content of a `presence` frame to a client.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct UserPresence {
+    pub person: PersonId,
+    /// A `hansard.v1.Availability` value.
+    pub availability: i32,
+    /// When the user expects to be able to reply, in seconds since 1970; 0 if not given.
+    pub answer_at_s: i64,
+}
+
+impl UserPresence {
+    pub fn frame(self) -> Frame {
+        let answer_at = (self.answer_at_s != 0).then(|| convert::timestamp_s(self.answer_at_s));
+        Frame::Presence(Presence { person: self.person.to_string(), availability: self.availability, answer_at })
+    }
 }
 
 #[derive(Debug, Clone, PartialEq)]
@@ -94,6 +111,19 @@ impl Codec {
         }))
     }
 
+    /// Encodes a user's presence. One sign-in causes hundreds of these frames, so the usual ones are written directly.
+    pub fn presence(self, presence: UserPresence) -> Bytes {
+        let UserPresence { person, availability, answer_at_s } = presence;
+        let named = Availability::try_from(availability).ok().filter(|named| *named != Availability::Unspecified);
+        match (self, named.filter(|_| answer_at_s == 0)) {
+            (Self::Proto, Some(named)) => hot::presence(person, named).into(),
+            (Self::Json, Some(named)) => {
+                format!(r#"{{"presence":{{"person":"{person}","availability":"{}"}}}}"#, named.as_str_name()).into()
+            }
+            (_, None) => self.encode(presence.frame()),
+        }
+    }
+
     pub fn decode(self, bytes: &[u8]) -> Result<ClientFrame, FrameFault> {
         let frame = match self {
             Self::Proto => {
@@ -153,6 +183,16 @@ mod tests {
         let bytes = Codec::Json.encode_bounded(Frame::Reply(reply));
         assert!(bytes.len() <= REPLY_BYTES, "{} bytes", bytes.len());
         json::decode(std::str::from_utf8(&bytes).unwrap()).unwrap()
+    }
+
+    #[test]
+    fn presence_has_the_same_bytes_as_the_general_encoding() {
+        for codec in [Codec::Proto, Codec::Json] {
+            for (availability, answer_at_s) in (0..9).flat_map(|number| [(number, 0), (number, 1_900_000_000)]) {
+                let presence = UserPresence { person: PersonId::from_bytes([0xa7; 16]), availability, answer_at_s };
+                assert_eq!(codec.presence(presence), codec.encode(presence.frame()));
+            }
+        }
     }
 
     // Promise bad-input-is-refused.

@@ -16,8 +16,8 @@ use hansard_router_base::principal::Principal;
 use hansard_router_base::requests::proposal::{Committed, Proposal};
 use tonic::Code;
 
-use crate::codec::Tag;
 use crate::codec::spelling::Spelling;
+use crate::codec::{Tag, UserPresence};
 use crate::hub::{People, Read, SharedEvent};
 
 /// An action that the connection performs on behalf of its session.
@@ -54,6 +54,7 @@ pub enum Effect {
     Probe,
     Send(Box<Frame>),
     Ack(Tag, Committed),
+    SendPresence(UserPresence),
     Event(Arc<SharedEvent>),
     End(End),
 }

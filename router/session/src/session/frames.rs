@@ -9,16 +9,16 @@ use hansard_proto::status;
 use hansard_proto::v1::connect_request::Frame as RequestFrame;
 use hansard_proto::v1::connect_response::Frame;
 use hansard_proto::v1::{
-    Availability, Call, Follow, Hello, OwnChange, Pong, Presence, ReadMark, Refusal, Reply, Send, SetPresence,
-    SetReadMark, Typing, reply,
+    Availability, Call, Follow, Hello, OwnChange, Pong, ReadMark, Refusal, Reply, Send, SetPresence, SetReadMark,
+    Typing, reply,
 };
 use hansard_router_base::inbox::SoftEvent;
 use hansard_router_base::limits::{MAX_AGENT_BYTES, MAX_CALLS, MAX_SENDS, MAX_TOKEN_BYTES};
 use hansard_router_base::own_update::{OwnUpdate, ROOM_CREATED_SEQ};
+use hansard_router_base::reason;
 use hansard_router_base::refuse::{Fault, field, overloaded, too_long, unauthenticated};
 use hansard_router_base::requests::proposal::Proposal;
 use hansard_router_base::requests::proposals;
-use hansard_router_base::{convert, reason};
 use tonic::Code;
 
 use super::{Effect, Open};
@@ -87,14 +87,9 @@ impl Open {
         match soft {
             SoftEvent::Typing { room, person } => (person != own && self.follows.is_live(room))
                 .then(|| Frame::Typing(Typing { room: room.to_string(), person: person.to_string() })),
-            SoftEvent::Presence { person, availability, answer_at_s } => Some(Frame::Presence(Presence {
-                person: person.to_string(),
-                availability,
-                answer_at: (answer_at_s != 0).then(|| convert::timestamp_s(answer_at_s)),
-            })),
             SoftEvent::Own(OwnUpdate::ReadMark { room, seq }) => mark(room, seq),
             SoftEvent::Own(OwnUpdate::Added { room }) => mark(room, ROOM_CREATED_SEQ),
-            SoftEvent::Own(OwnUpdate::Left { .. }) => None,
+            SoftEvent::Own(OwnUpdate::Left { .. }) | SoftEvent::Presence { .. } => None,
             SoftEvent::Own(OwnUpdate::Changed { state, room }) => Some(Frame::OwnChange(OwnChange {
                 state: state.into(),
                 room: room.map(|room| room.to_string()).unwrap_or_default(),

@@ -47,7 +47,7 @@ pub use effect::{Admission, Effect, End, PageRequest, Rings, Secret};
 pub use follow::Follows;
 pub use page::{Item, Page};
 
-use crate::codec::{ClientFrame, FrameFault, Tag};
+use crate::codec::{ClientFrame, FrameFault, Tag, UserPresence};
 use pending_follows::PendingFollows;
 
 /// The protocol state of one client connection.
@@ -257,6 +257,8 @@ impl Session {
         let State::Open(open) = &mut self.state else { return };
         if let SoftEvent::Own(OwnUpdate::Left { room, .. }) = soft {
             open.follows.left(room, out);
+        } else if let SoftEvent::Presence { person, availability, answer_at_s } = soft {
+            out.push(Effect::SendPresence(UserPresence { person, availability, answer_at_s }));
         } else if let Some(frame) = open.soft(soft) {
             out.push(Effect::Send(Box::new(frame)));
         }
