@@ -22,6 +22,8 @@ pub struct Checks {
     /// The policy may sample the text for review.
     pub sampled: bool,
     pub side_effects: Option<SideEffects>,
+    /// The action is frequent and not urgent, so a busy leader may delay it to share a Raft entry (ADR 11).
+    pub may_linger: bool,
 }
 
 /// A step that needs more than the room's rows. The leader runs it before it authorises the action.
@@ -73,6 +75,7 @@ pub(super) const BASIC: Checks = Checks {
     open_audience: false,
     sampled: false,
     side_effects: None,
+    may_linger: false,
 };
 pub(super) const INTERNAL: Checks = Checks { internal: true, ..BASIC };
 /// A short text for the room's members, such as a reaction or a reason.
@@ -95,7 +98,7 @@ pub(super) const SCHEDULED: Checks = Checks { screening: Some(Screening::Schedul
 pub(super) const SCHEDULED_FILES: Checks = Checks { preparation: Some(Preparation::MoveFiles), ..SCHEDULED };
 pub(super) const DRAFT: Checks =
     Checks { preparation: Some(Preparation::CheckDraftPolicy), screening: Some(Screening::Private), ..BASIC };
-pub(super) const READ_MARK: Checks = Checks { open_to_restricted_bots: true, ..BASIC };
+pub(super) const READ_MARK: Checks = Checks { open_to_restricted_bots: true, may_linger: true, ..BASIC };
 
 pub(super) const MEMBERSHIP: Checks = Checks { side_effects: Some(SideEffects::BotMembership), ..BASIC };
 pub(super) const LEAVE: Checks = Checks { open_to_restricted_bots: true, ..MEMBERSHIP };

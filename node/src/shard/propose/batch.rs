@@ -42,6 +42,10 @@ pub(in crate::shard) trait Item: Send + Sync + Sized + 'static {
     fn actor(&self) -> PersonId;
     /// An upper bound on the command's encoded size in an entry.
     fn size(&self) -> usize;
+    /// Whether the command may wait for others to share its entry. See [`super::linger`].
+    fn may_linger(&self) -> bool {
+        false
+    }
     /// Builds one log entry from `items`, in order, all stamped with `stamp_us`.
     fn entry(items: Vec<Self>, stamp_us: i64, seams: &Seams) -> Proposal;
     /// Returns the outcomes of an entry, in order. Extra outcomes, which no caller awaits, may follow those of the
@@ -95,6 +99,10 @@ impl Item for Permitted {
         let auto_reply = self.auto_reply.as_ref().map_or(0, |auto_reply| auto_reply.size());
         let review = self.review.as_ref().map_or(0, |_| MAX_FOUND_RULES_BYTES);
         COMMAND_OVERHEAD + self.content.len() + 16 * self.mentioned.len() + review + auto_reply
+    }
+
+    fn may_linger(&self) -> bool {
+        self.action.checks().may_linger
     }
 
     fn entry(mut items: Vec<Permitted>, stamp_us: i64, seams: &Seams) -> Proposal {

@@ -16,6 +16,8 @@ use std::time::Duration;
 use tokio::sync::Notify;
 use tokio::time::Instant;
 
+use super::linger::Linger;
+
 /// The batching delay that each proposed command adds for the next entry. Below 10,000 commands a second a node never
 /// waits long, because the delay is shorter than the gap between commands.
 const DELAY_PER_COMMAND: Duration = Duration::from_micros(100);
@@ -34,6 +36,7 @@ const MAX_SPACING: Duration = Duration::from_millis(12);
 pub(in crate::shard) struct Pacer {
     state: Mutex<State>,
     freed: Notify,
+    pub(super) linger: Arc<Linger>,
 }
 
 #[derive(Default)]

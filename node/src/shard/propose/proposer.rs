@@ -62,7 +62,7 @@ impl<T: Item> Proposals<T> {
         pacer: Arc<Pacer>,
         guard: Arc<HomeGuard>,
     ) -> Proposals<T> {
-        let (handle, queue) = queue();
+        let (handle, queue) = queue(pacer.linger.clone(), replica.inner.ticks);
         let proposer = Proposer {
             group: replica.inner.group.clone(),
             leadership: replica.leadership(),
@@ -80,8 +80,7 @@ impl<T: Item> Proposals<T> {
 
     /// Queues a command for proposal. `responder` receives the outcome, or the reason why there is none.
     pub(in crate::shard) fn put(&self, item: T, responder: Responder<T::Outcome>) {
-        let waiting = Waiting { item, responder, span: tracing::debug_span!("commit") };
-        match self.0.queue.put(waiting) {
+        match self.0.queue.put(item, responder) {
             Ok(rejected) => rejected.into_iter().for_each(|waiting| waiting.responder.send(Err(OVERLOADED))),
             Err(waiting) => waiting.responder.send(Err(ProposeError::NotLeader { leader: None })),
         }
@@ -146,13 +145,21 @@ type EntryGuards = (OwnedSemaphorePermit, OwnedRwLockReadGuard<()>);
 impl Proposer {
     async fn run<T: Item>(mut self, queue: Queue<T>) {
         while queue.wait_non_empty().await {
+            // Lingering commands hold neither a slot nor the gate, and are redirected as soon as the leadership ends.
+            tokio::select! {
+                biased;
+                () = queue.wait_until_due() => {}
+                _ = self.leadership.wait_for(|now| !now.serving) => {}
+            }
             match self.slot().await {
                 Ok(slot) => {
                     let guards = (slot, self.gate.clone().read_owned().await);
                     self.pacer.turn().await;
-                    let batch = gather(queue.take(T::MAX_COMMANDS, MAX_BATCH_BYTES));
-                    let in_flight_guard = self.pacer.start_entry(batch.items.len());
-                    self.propose(batch, guards, in_flight_guard).await;
+                    let taken = queue.take(T::MAX_COMMANDS, MAX_BATCH_BYTES);
+                    // Commands that lingered are no sign of load, and must not make the pacer delay the next message.
+                    let urgent = taken.iter().filter(|waiting| !waiting.lingers).count();
+                    let in_flight_guard = self.pacer.start_entry(urgent);
+                    self.propose(gather(taken), guards, in_flight_guard).await;
                 }
                 Err(error) => {
                     for waiting in queue.take(usize::MAX, usize::MAX) {

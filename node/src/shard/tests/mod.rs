@@ -10,6 +10,7 @@ mod log_bound;
 mod net;
 mod policy_cost;
 mod proposals;
+mod read_marks;
 mod recreated_replica;
 mod succession;
 mod transfers;
