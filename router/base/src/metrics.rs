@@ -204,9 +204,11 @@ impl Metrics {
         self.hook_requests.get_or_create(&HookOutcome { endpoint, outcome }).inc();
     }
 
-    /// Records the latency of a finished call to a node, and counts it if it failed.
-    pub fn upstream(&self, result: &Result<Outcome, Status>, latency: Duration) {
-        self.upstream_seconds.observe(latency.as_secs_f64());
+    /// Records the latency of a finished call to a node, if one is given, and counts the call if it failed.
+    pub fn upstream(&self, result: &Result<Outcome, Status>, latency: Option<Duration>) {
+        if let Some(latency) = latency {
+            self.upstream_seconds.observe(latency.as_secs_f64());
+        }
         if let Err(status) = result {
             Self::count(&self.upstream_failures, status);
         }

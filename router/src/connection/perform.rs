@@ -248,7 +248,8 @@ impl Performer {
             let Some(flight) = self.work().flights.take(number) else { continue };
             match result {
                 ProposalOutcome::Committed(committed) => {
-                    self.connection.edge.upstream.record_first_attempt_commit(now - flight.ticket.started);
+                    let took = now - flight.ticket.started;
+                    self.connection.edge.upstream.record_first_attempt_commit(&flight.proposal, took);
                     self.committed(flight.tag, (is_read_mark(&flight.proposal), Ok(committed)), session, effects);
                 }
                 ProposalOutcome::Other(result) => {

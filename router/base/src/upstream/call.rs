@@ -12,7 +12,7 @@ use hansard_failpoint::{self as failpoint, Point};
 use hansard_proto::cluster::v1::node_call::Call;
 use hansard_proto::cluster::v1::node_reply::Outcome;
 use hansard_proto::cluster::v1::{NodeCall, Proposed};
-use hansard_proto::convert::bytes;
+use hansard_proto::convert::{action_of, bytes};
 use hansard_proto::hot::ProposeCall;
 use hansard_proto::rpc::Status;
 use hansard_proto::status;
@@ -88,6 +88,7 @@ impl Upstream {
         if let Some(who) = who.filter(|_| self.directory.lacks_shard_of(target)) {
             Box::pin(self.check_shard_exists(who, target)).await?;
         }
+        let is_timed = !may_linger(&call);
         let traceparent = telemetry::traceparent(&tracing::Span::current());
         let template = NodeCall {
             principal: who.map(Principal::to_wire),
@@ -96,7 +97,7 @@ impl Upstream {
             ..NodeCall::default()
         };
         let mut response = self.retry_until(started + CALL_TIMEOUT, target, template, first).await;
-        self.metrics.upstream(&response, started.elapsed());
+        self.metrics.upstream(&response, is_timed.then(|| started.elapsed()));
         if let Ok(Outcome::Person(person)) = &mut response {
             self.directory.record_login(person);
         }
@@ -231,8 +232,10 @@ impl Upstream {
         }
     }
 
-    pub fn record_first_attempt_commit(&self, took: Duration) {
-        self.metrics.upstream_seconds.observe(took.as_secs_f64());
+    pub fn record_first_attempt_commit(&self, proposal: &Proposal, took: Duration) {
+        if !proposal.action.checks().may_linger {
+            self.metrics.upstream_seconds.observe(took.as_secs_f64());
+        }
         failpoint::pass(Point::RouterAck);
     }
 
@@ -327,6 +330,11 @@ impl Ticket {
         };
         FailedAttempt { started: self.started, leader: self.leader, error }
     }
+}
+
+/// Whether a node may delay the call on purpose. The latency of such a call says nothing about the node or the network.
+fn may_linger(call: &Call) -> bool {
+    matches!(call, Call::Propose(propose) if action_of(propose).is_ok_and(|action| action.checks().may_linger))
 }
 
 /// Sleeps for `wait`, or until `should_retry` returns true. The condition is checked whenever `notify` is notified.

@@ -115,7 +115,7 @@ impl Upstream {
             Err(Lost::Late) => Err(self.with_office_name(target, status::unknown_outcome(UNKNOWN_OUTCOME_TEXT))),
             _ => return Ok(Vec::new()),
         };
-        self.metrics.upstream(&result, started.elapsed());
+        self.metrics.upstream(&result, Some(started.elapsed()));
         let Outcome::ShardResponses(responses) = result? else { return Ok(Vec::new()) };
         let mut replies =
             responses.shards.into_iter().map(|shard| shard.response.map_or(ShardReply::Failed, ShardReply::Response));
