@@ -116,6 +116,7 @@ struct Comparison {
 
 impl Comparison {
     fn page(&self, rows: &ShardRows, after: Option<RoomId>, size: usize) -> Result<v1::SyncRoomsResponse, StoreError> {
+        let applied = self.shard.progress().last_applied();
         let listed = read::room_ids(rows, Some(self.person), after, MAX_PAGE.min(size + self.known.len()))?;
         let mut next = listed.items.last().copied().filter(|_| listed.more);
         let mut lists = if self.is_restricted { BTreeMap::new() } else { list_versions(rows, self.person)? };
@@ -140,6 +141,13 @@ impl Comparison {
                 synced.room = self.room(rows, unread.room)?;
             }
             synced.unread = Some(unread_counts(unread));
+        }
+        // The client follows each room from its head, so the lists must be at least as new as the heads.
+        if !counted.is_empty() && self.shard.store().log().bounds().last != Some(applied) {
+            let mut lists = list_versions(rows, self.person)?;
+            for (id, synced) in &mut changed {
+                synced.list_versions = lists.remove(id).unwrap_or_default();
+            }
         }
         let rooms = changed.into_values().collect();
         Ok(v1::SyncRoomsResponse { rooms, next_page_token: token_of(next), incomplete: false })
