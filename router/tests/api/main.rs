@@ -6,6 +6,7 @@ mod feature_level;
 mod http;
 mod pages;
 mod presence;
+mod proxies;
 mod reflection;
 mod storm;
 mod support;
