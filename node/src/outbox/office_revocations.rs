@@ -80,3 +80,89 @@ fn revocation(subject: &Subject, epoch: PersonEpoch) -> Revocation {
         Subject::Person(person) => revoked_person(*person, epoch),
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use hansard_domain::{
+        Action, Batch, Command, Content, Envelope, MemRows, Outcome, PersonId, RequestId, Salt, Shard, meta::MetaAction,
+    };
+
+    use super::*;
+
+    const FIRST: ShardId = ShardId::from_bytes([1; 16]);
+
+    struct FirstShard {
+        shard: Shard,
+        rows: MemRows,
+        queue: Arc<Queue>,
+    }
+
+    impl FirstShard {
+        fn with_revoked(tokens: &[&str]) -> Self {
+            let rows = MemRows::default();
+            let Ok(shard) = Shard::load(FIRST, &rows);
+            let mut first = Self { shard, rows, queue: Arc::default() };
+            tokens.iter().for_each(|token| first.revoke(token));
+            first
+        }
+
+        fn revoke(&mut self, token: &str) {
+            let action = MetaAction::RevokeToken { token: token.into(), expires_s: 0 };
+            let digits: Vec<_> = action.content().iter().map(|byte| format!("{byte:02x}")).collect();
+            let defer = Action::Defer { kind: action.kind().number(), rule: 1, holder: None, epoch: 0, standing: 0 };
+            self.apply(defer, &Content::text(digits.concat()));
+        }
+
+        fn apply(&mut self, action: Action, content: &Content) {
+            let command = Command {
+                request: RequestId::from_bytes([self.shard.record_size() as u8 + 1; 16]),
+                actor: PersonId::SYSTEM,
+                stamp_us: 1,
+                level: 3,
+                rule: 0,
+                policy: 0,
+                salt: Salt([7; 32]),
+                content: Envelope::clear(content.encode()),
+                action,
+                mentioned: Vec::new(),
+                review: None,
+            };
+            let Ok(applied) = self.shard.apply(&self.rows, &[&Batch { commands: vec![command] }]);
+            assert!(matches!(applied.outcomes[0], Outcome::Committed { .. }), "{:?}", applied.outcomes);
+            self.rows.commit(&applied.changes);
+            let Ok(queue) = self.queue.update(&self.rows, FIRST);
+            self.queue = Arc::new(queue);
+        }
+
+        /// Returns whether the link's next list is partial, with its revoked tokens and its ended ones.
+        fn send(&self, link: &mut PendingOfficeRevocations, accepts_changes: bool) -> Option<(bool, String, String)> {
+            link.advance(FIRST, &self.queue, accepts_changes);
+            let tokens = |part: Vec<Revocation>| part.into_iter().map(|revoked| revoked.token_id).collect();
+            link.take().map(|list| (list.is_partial, tokens(list.revoked), tokens(list.ended)))
+        }
+    }
+
+    // Promise revoked-within-a-second.
+    #[test]
+    fn router_receives_the_whole_list_once_and_then_the_changes() {
+        let (mut first, mut link) = (FirstShard::with_revoked(&["a", "b", "c"]), PendingOfficeRevocations::default());
+        assert_eq!(first.send(&mut link, true), Some((false, "abc".into(), String::new())));
+        assert_eq!(first.send(&mut link, true), None);
+        first.revoke("d");
+        assert!(link.advance(FIRST, &first.queue, true), "the link does not take this change yet");
+        first.apply(Action::PassOn { index: 1 }, &Content::default());
+        assert_eq!(first.send(&mut link, true), Some((true, "d".into(), "b".into())));
+        link.start_over();
+        first.revoke("e");
+        assert_eq!(first.send(&mut link, true), Some((false, "acde".into(), String::new())));
+    }
+
+    // Promise rolling-upgrades.
+    #[test]
+    fn older_router_always_receives_the_whole_list() {
+        let (mut first, mut link) = (FirstShard::with_revoked(&["a", "b"]), PendingOfficeRevocations::default());
+        first.send(&mut link, false);
+        first.revoke("c");
+        assert_eq!(first.send(&mut link, false), Some((false, "abc".into(), String::new())));
+    }
+}
