@@ -156,6 +156,9 @@ mod tests {
     use super::*;
     use crate::shard::request::ProposeRequest;
 
+    /// When an entry was taken, and its actions.
+    type Entry = (Instant, Vec<Action>);
+
     const ROOM: RoomId = RoomId::from_bytes([1; 16]);
     const MARK: Action = Action::MarkRead { room: ROOM, seq: 2 };
     const SEND: Action = Action::SendMessage { room: ROOM };
@@ -167,8 +170,8 @@ mod tests {
         assert!(queued.is_ok_and(|rejected| rejected.is_empty()));
     }
 
-    /// Empties the queue as a proposer does, and reports the time and the actions of each entry.
-    async fn drain(queue: Queue<Permitted>, entries: mpsc::Sender<(Instant, Vec<Action>)>) {
+    /// Empties the queue as a proposer does, and reports each entry.
+    async fn drain(queue: Queue<Permitted>, entries: mpsc::Sender<Entry>) {
         while queue.wait_non_empty().await {
             queue.wait_until_due().await;
             let actions = queue.take(usize::MAX, usize::MAX).iter().map(|waiting| waiting.item.action).collect();
@@ -176,7 +179,7 @@ mod tests {
         }
     }
 
-    fn start(shards: usize) -> (Vec<Handle<Permitted>>, mpsc::Receiver<(Instant, Vec<Action>)>) {
+    fn start(shards: usize) -> (Vec<Handle<Permitted>>, mpsc::Receiver<Entry>) {
         let (ticks, (sender, entries)) = (Ticks::starting_now(), mpsc::channel(1_000));
         let linger = Arc::new(busy_node(ticks));
         let start_shard = |_| {

@@ -67,7 +67,8 @@ fn load_scenario_loses_nothing_in_reconnect_storm_and_router_kill() {
 /// Runs `hansard load` in `dir`, and returns its exit status and its JSON output.
 fn load_json(dir: &Path, line: &str) -> (Option<i32>, Value) {
     let output = hansard().arg("load").args(line.split(' ')).arg("--output=json").current_dir(dir).output().unwrap();
-    let json = serde_json::from_slice(&output.stdout).expect(&String::from_utf8_lossy(&output.stderr));
+    let json = serde_json::from_slice(&output.stdout)
+        .unwrap_or_else(|_| panic!("{}", String::from_utf8_lossy(&output.stderr)));
     (output.status.code(), json)
 }
 
