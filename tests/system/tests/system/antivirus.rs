@@ -266,7 +266,7 @@ async fn scan_part_takes_its_own_shards_and_its_successor_scans_the_rest() {
     let (new_seq, new_room) = send_to_new_room("new");
     eventually("the file in the added shard is scanned", || files.open(&cluster, &new_room, new_seq).is_ok()).await;
     assert!(files.open(&cluster, &old_room, old_seq).unwrap_err().contains("waiting for a virus scan"));
-    assert_eq!(coverage(), ["0", "1"]);
+    eventually("only the added shard is reported as covered", || coverage() == ["0", "1"]).await;
 
     drop(part);
     let _only = RunningPart::start(&cluster, "scan", "0/1", &flags);
