@@ -83,8 +83,15 @@ pub fn unacknowledged<R: Rows>(
     before: Option<(i64, RoomId)>,
     limit: usize,
 ) -> Result<Listing<RequestView>, R::Error> {
-    let of_room = |room| {
+    // Every sync reads this list, and most shards and rooms have no requests.
+    if !has_requests(rows, &[])? {
+        return Ok(Listing { items: Vec::new(), more: false });
+    }
+    let of_room = |room: RoomId| {
         let mut open = Vec::new();
+        if !has_requests(rows, room.as_bytes())? {
+            return Ok(open);
+        }
         let inside = super::require_member(rows, room, person)?.ok().filter(|(state, _)| accepts_confirmations(state));
         let Some((state, member)) = inside else { return Ok(open) };
         let sight = VisibleRanges::from(&member);
@@ -231,6 +238,16 @@ fn newest<R: Rows>(
         })?;
     }
     found.truncate(limit);
+    Ok(found)
+}
+
+/// Whether any request's key starts with `prefix`.
+fn has_requests<R: Rows>(rows: &R, prefix: &[u8]) -> Result<bool, R::Error> {
+    let mut found = false;
+    rows.scan(Table::AckRequest, prefix, &keys::end_of(prefix), false, &mut |_, _| {
+        found = true;
+        false
+    })?;
     Ok(found)
 }
 

@@ -67,7 +67,7 @@ pub use sent::{Sent, SentIn, is_responding, sent};
 pub use stored::{EntryLocation, StoredBlock, each_block};
 pub use subtrees::{root_at, subtrees};
 pub use threads::{ThreadPage, ThreadView, thread};
-pub use unread::{Unread, unread, unread_all};
+pub use unread::{Unread, UnreadBudget, unread, unread_all};
 pub use unread_summary::{UnreadRoom, UnreadSummary, unread_summary};
 
 pub use crate::lookup::entry_index::is_entry_index_complete;

@@ -1,8 +1,12 @@
 //! Detects changes to a user's room list that following the rooms does not reveal (ADR 40).
 
+use super::rooms::{self, RoomView};
+use super::unread::{self, Unread, UnreadBudget};
 use crate::base::ids::{PersonId, RoomId};
 use crate::crypto::hash::sha256;
 use crate::lookup::mark::{self, Mark};
+use crate::model::member::Member;
+use crate::model::room::Room;
 use crate::store::keys;
 use crate::store::rows::{Change, Rows, Table};
 
@@ -48,9 +52,36 @@ impl ListChange {
     }
 }
 
-/// The user's read mark in a room; 0 if there is none.
-pub fn read_seq<R: Rows>(rows: &R, person: PersonId, room: RoomId) -> Result<u64, R::Error> {
-    mark::of(rows, person, room)
+/// A room in a user's room list. Its rows are read once, so its view and its counts have the same head.
+pub struct ListedRoom {
+    person: PersonId,
+    id: RoomId,
+    room: Room,
+    member: Member,
+    /// The user's read mark; 0 if there is none.
+    pub read_seq: u64,
+}
+
+impl ListedRoom {
+    /// Returns `None` for a room that is not in the user's list, whether or not it exists.
+    pub fn read<R: Rows>(rows: &R, person: PersonId, id: RoomId) -> Result<Option<Self>, R::Error> {
+        let (Some(room), Some(member)) = (super::room(rows, id)?, super::member(rows, id, person)?) else {
+            return Ok(None);
+        };
+        // A direct message stays listed after the policy has ended it.
+        if member.hidden || !(member.is_current() || room.peer(person).is_some()) {
+            return Ok(None);
+        }
+        Ok(Some(Self { person, id, room, member, read_seq: mark::of(rows, person, id)? }))
+    }
+
+    pub fn view<R: Rows>(&self, rows: &R) -> Result<RoomView, R::Error> {
+        rooms::view(rows, self.person, self.id, &self.room, Some(&self.member))
+    }
+
+    pub fn unread<R: Rows>(&self, rows: &R, budget: &mut UnreadBudget) -> Result<Option<Unread>, R::Error> {
+        unread::count(rows, (self.person, self.id), (&self.room, &self.member), self.read_seq, budget)
+    }
 }
 
 /// Returns a hash that changes when a room's item in the user's room list does. It covers `details`, the encoded room

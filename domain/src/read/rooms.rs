@@ -1,6 +1,7 @@
 //! Reads rooms as a user may see them.
 
 use super::labels;
+use crate::audit_log::event::EventRow;
 use crate::base::ids::{PersonId, RoomId};
 use crate::base::refusal::Refusal;
 use crate::crypto::envelope::Body;
@@ -132,7 +133,11 @@ pub(super) fn view<R: Rows>(
         _ => (room.head, room.members),
     };
 
+    let name_seq = name_seq(room, head);
+    let named = super::event(rows, id, name_seq)?;
     let topic = match room.topic_seq {
+        // Most rooms keep the name and topic that they were created with.
+        seq if seq == name_seq => named.as_ref().and_then(|row| labels::content(row).topic),
         seq if seq <= head.max(1) => content_at(rows, id, seq)?.topic,
         _ => None,
     };
@@ -154,7 +159,7 @@ pub(super) fn view<R: Rows>(
         joined_by_import,
         room: id,
         awaits_message,
-        name: name_at(rows, id, room, head)?,
+        name: name_in(id, named),
         group,
         archived: room.settings.archived && head == room.head,
         history_shared: room.settings.shared_from.is_some() && head == room.head,
@@ -178,11 +183,18 @@ pub(super) fn view<R: Rows>(
 /// Returns a room's name for a user who knows the room up to `head`. If the current name was set later, returns the
 /// first.
 pub(super) fn name_at<R: Rows>(rows: &R, id: RoomId, room: &Room, head: u64) -> Result<String, R::Error> {
-    let seq = room.settings.name_seq.filter(|seq| *seq <= head).unwrap_or(1);
-    Ok(match super::event(rows, id, seq)? {
+    Ok(name_in(id, super::event(rows, id, name_seq(room, head))?))
+}
+
+fn name_seq(room: &Room, head: u64) -> u64 {
+    room.settings.name_seq.filter(|seq| *seq <= head).unwrap_or(1)
+}
+
+fn name_in(id: RoomId, entry: Option<EventRow>) -> String {
+    match entry {
         Some(row) if matches!(row.body, Body::Erased(_)) => labels::placeholder(id),
         row => row.and_then(|row| labels::content(&row).name).unwrap_or_default(),
-    })
+    }
 }
 
 /// Returns the members of a group DM (none unless `shown`), or `None` for any other room.

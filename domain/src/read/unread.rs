@@ -10,6 +10,8 @@ use crate::base::kind::Kind;
 use crate::limits::MAX_PAGE;
 use crate::lookup::listing::Listing;
 use crate::lookup::{events, mark};
+use crate::model::member::Member;
+use crate::model::room::Room;
 use crate::model::row::{Row, SeqRow};
 use crate::store::keys;
 use crate::store::rows::{Rows, Table};
@@ -21,6 +23,9 @@ const MAX_SCANNED_PER_ROOM: usize = 1_000;
 const MAX_UNCOUNTED: u64 = 64;
 /// The maximum number of entries that are scanned for one response, over all rooms.
 const MAX_SCANNED_TOTAL: usize = 10_000;
+/// A room with at most this many unread entries is scanned even if other rooms have used up the response's budget. An
+/// error would be obvious in so small a count.
+const ALWAYS_SCANNED: u64 = 4;
 /// The maximum number of bytes that are scanned for one response, over all rooms.
 const MAX_SCANNED_BYTES: usize = 4 << 20;
 
@@ -44,17 +49,25 @@ pub struct Unread {
 }
 
 /// The entries and bytes that may still be scanned for one response.
-struct Budget {
+pub struct UnreadBudget {
     entries: usize,
     bytes: usize,
+}
+
+impl Default for UnreadBudget {
+    fn default() -> Self {
+        Self { entries: MAX_SCANNED_TOTAL, bytes: MAX_SCANNED_BYTES }
+    }
 }
 
 /// Returns a user's unread counts in `rooms`, omitting rooms that they have hidden or are not a member of.
 pub fn unread<R: Rows>(rows: &R, person: PersonId, rooms: &[RoomId]) -> Result<Vec<Unread>, R::Error> {
     let mut counts = Vec::with_capacity(rooms.len().min(MAX_PAGE));
-    let mut budget = Budget { entries: MAX_SCANNED_TOTAL, bytes: MAX_SCANNED_BYTES };
-    for room in rooms {
-        counts.extend(count(rows, person, *room, &mut budget)?);
+    let mut budget = UnreadBudget::default();
+    for &id in rooms {
+        if let (Some(room), Some(member)) = (super::room(rows, id)?, super::member(rows, id, person)?) {
+            counts.extend(count(rows, (person, id), (&room, &member), mark::of(rows, person, id)?, &mut budget)?);
+        }
     }
     Ok(counts)
 }
@@ -72,17 +85,21 @@ pub fn unread_all<R: Rows>(
     Ok(Listing { items: unread(rows, person, &rooms)?, more: ids.more })
 }
 
-fn count<R: Rows>(rows: &R, person: PersonId, id: RoomId, budget: &mut Budget) -> Result<Option<Unread>, R::Error> {
-    let (Some(room), Some(member)) = (super::room(rows, id)?, super::member(rows, id, person)?) else {
-        return Ok(None);
-    };
+/// Counts what is above the read mark `read`.
+pub(super) fn count<R: Rows>(
+    rows: &R,
+    (person, id): (PersonId, RoomId),
+    (room, member): (&Room, &Member),
+    read: u64,
+    budget: &mut UnreadBudget,
+) -> Result<Option<Unread>, R::Error> {
     let Some(interval) = member.intervals.last().filter(|i| i.to.is_none() && !member.hidden) else {
         return Ok(None);
     };
-    let read = mark::of(rows, person, id)?;
     let after = read.max(interval.from - 1);
     let base = match after {
         0 => 0,
+        seq if seq >= room.head => room.messages,
         seq => match super::event(rows, id, seq)? {
             Some(row) => row.messages,
             None => messages_before(rows, id, seq)?,
@@ -97,7 +114,7 @@ fn count<R: Rows>(rows: &R, person: PersonId, id: RoomId, budget: &mut Budget) -
         messages: room.messages.saturating_sub(base),
         thread_messages: 0,
         mentions: Vec::new(),
-        replies: mentions::replies_in_room(rows, person, id, &member, true)?.iter().map(|reply| reply.seq).collect(),
+        replies: mentions::replies_in_room(rows, person, id, member, true)?.iter().map(|reply| reply.seq).collect(),
         marked: marked.map_or(0, |row| row.seq),
     };
     if counts.messages > 0 {
@@ -108,7 +125,7 @@ fn count<R: Rows>(rows: &R, person: PersonId, id: RoomId, budget: &mut Budget) -
         }
     }
     if after < room.head {
-        let mentions = mentions::in_room(rows, person, id, &member)?;
+        let mentions = mentions::in_room(rows, person, id, member)?;
         counts.mentions = mentions::unread_among(rows, (person, id), &mentions, after)?;
     }
     Ok(Some(counts))
@@ -162,8 +179,10 @@ fn scan<R: Rows>(
     room: RoomId,
     entries: (u64, u64),
     messages: u64,
-    budget: &mut Budget,
+    budget: &mut UnreadBudget,
 ) -> Result<ScanCounts, R::Error> {
+    let is_short = entries.1 < entries.0 + ALWAYS_SCANNED;
+    let budget = if is_short { &mut UnreadBudget::default() } else { budget };
     let mut left = MAX_SCANNED_PER_ROOM.min(budget.entries);
     if messages == 0 || left == 0 || budget.bytes == 0 {
         return Ok(ScanCounts::default());
@@ -263,6 +282,15 @@ mod tests {
         let rooms = [ROOM; MAX_SCANNED_TOTAL / MAX_SCANNED_PER_ROOM + 1];
         let Ok(counts) = unread(&world.rows, BOB, &rooms);
         assert_eq!(counts.last().unwrap().messages, MAX_SCANNED_PER_ROOM as u64 + 10);
+    }
+
+    // Promise counts-are-right.
+    #[test]
+    fn own_message_is_not_unread_after_other_rooms_used_up_the_budget() {
+        let mut world = World::with_bob(Role::Member);
+        world.say(BOB, "x").unwrap();
+        let seen = scan(&world.rows, BOB, ROOM, (3, 3), 1, &mut UnreadBudget { entries: 0, bytes: 0 });
+        assert_eq!(seen.map(|seen| seen.excluded), Ok(1));
     }
 
     #[test]

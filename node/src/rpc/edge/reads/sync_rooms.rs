@@ -11,7 +11,10 @@ use hansard_domain::{
     Entry, PersonId, RoomId,
     limits::MAX_PAGE,
     meta::MetaView,
-    read::{self, room_list},
+    read::{
+        self, UnreadBudget,
+        room_list::{self, ListedRoom},
+    },
 };
 use hansard_proto::{convert::timestamp, fields, reason, rpc::Status, v1};
 use hansard_storage::{ShardRows, StoreError};
@@ -124,26 +127,17 @@ impl Comparison {
         let others = others.filter(|id| Some(**id) > after && next.is_none_or(|last| **id <= last));
         let ids: BTreeSet<RoomId> = others.chain(&listed.items).copied().collect();
         let mut changed: BTreeMap<RoomId, v1::SyncedRoom> = BTreeMap::new();
+        let mut budget = UnreadBudget::default();
         for id in ids {
             if changed.len() == size {
                 next = changed.keys().next_back().copied();
                 break;
             }
             let versions = lists.remove(&id).unwrap_or_default();
-            changed.extend(self.compare(rows, id, versions)?.map(|synced| (id, synced)));
-        }
-        let counted: Vec<RoomId> = if self.is_restricted { Vec::new() } else { changed.keys().copied().collect() };
-        for unread in read::unread(rows, self.person, &counted)? {
-            let Some(synced) = changed.get_mut(&unread.room) else { continue };
-            // The client follows the room from the head seq of the unread counts, so the returned room must be at least
-            // as new.
-            if synced.room.as_ref().is_none_or(|room| room.head_seq < unread.head) {
-                synced.room = self.room(rows, unread.room)?;
-            }
-            synced.unread = Some(unread_counts(unread));
+            changed.extend(self.compare(rows, id, versions, &mut budget)?.map(|synced| (id, synced)));
         }
         // The client follows each room from its head, so the lists must be at least as new as the heads.
-        if !counted.is_empty() && self.shard.store().log().bounds().last != Some(applied) {
+        if !self.is_restricted && !changed.is_empty() && self.shard.store().log().bounds().last != Some(applied) {
             let mut lists = list_versions(rows, self.person)?;
             for (id, synced) in &mut changed {
                 synced.list_versions = lists.remove(id).unwrap_or_default();
@@ -153,39 +147,28 @@ impl Comparison {
         Ok(v1::SyncRoomsResponse { rooms, next_page_token: token_of(next), incomplete: false })
     }
 
-    /// Returns the room without counts, or `None` if the client's copy is current.
+    /// Returns the room with its counts, or `None` if the client's copy is current.
     fn compare(
         &self,
         rows: &ShardRows,
         id: RoomId,
         list_versions: Vec<u64>,
+        budget: &mut UnreadBudget,
     ) -> Result<Option<v1::SyncedRoom>, StoreError> {
-        let Some(mut room) = self.room(rows, id)? else {
+        let Some(listed) = ListedRoom::read(rows, self.person, id)? else {
             return Ok(Some(v1::SyncedRoom { id: id.to_string(), list_versions, ..Default::default() }));
         };
-        let head = std::mem::take(&mut room.head_seq);
+        let room = rooms::room(&self.shard, rows, self.person, listed.view(rows)?, self.is_restricted)?;
+        let (home, confined, head_seq) = (self.home.clone(), self.confined.clone(), room.head_seq);
+        let room = v1::Room { home, confined, as_of: self.as_of_us.map(timestamp), head_seq: 0, ..room };
         let mut details = room.encode_to_vec();
         details.extend(list_versions.iter().flat_map(|version| version.to_be_bytes()));
         let version = room_list::version(rows, self.person, id, details)?;
-        if let Some(known) = self.known.get(&id)
-            && *known == [head, room_list::read_seq(rows, self.person, id)?, version]
-        {
+        if self.known.get(&id) == Some(&[head_seq, listed.read_seq, version]) {
             return Ok(None);
         }
-        room.head_seq = head;
-        Ok(Some(v1::SyncedRoom { id: id.to_string(), room: Some(room), unread: None, version, list_versions }))
-    }
-
-    /// Returns the room if it is in the user's room list. Returns `None` for any other id, whether or not the room
-    /// exists.
-    fn room(&self, rows: &ShardRows, id: RoomId) -> Result<Option<v1::Room>, StoreError> {
-        let view = read::room_view(rows, self.person, id)?.ok();
-        // A direct message stays listed after the policy has ended it.
-        let Some(view) = view.filter(|view| (view.role.is_some() || view.peer.is_some()) && !view.hidden) else {
-            return Ok(None);
-        };
-        let room = rooms::room(&self.shard, rows, self.person, view, self.is_restricted)?;
-        let (home, confined) = (self.home.clone(), self.confined.clone());
-        Ok(Some(v1::Room { home, confined, as_of: self.as_of_us.map(timestamp), ..room }))
+        let unread = if self.is_restricted { None } else { listed.unread(rows, budget)?.map(unread_counts) };
+        let room = Some(v1::Room { head_seq, ..room });
+        Ok(Some(v1::SyncedRoom { id: id.to_string(), room, unread, version, list_versions }))
     }
 }
