@@ -88,6 +88,7 @@ pub(crate) async fn run(node: &ClusterMember, hosting: &Hosting, routers: &Arc<R
 }
 
 async fn reconcile(node: &ClusterMember, hosting: &Hosting, routers: &Routers, view: &MetaView) {
+    node.host.set_cluster_size(view.nodes.len());
     for (id, row) in &view.nodes {
         node.peers.update(node.lookup(*id).unwrap_or_else(|| info_of(row)));
     }

@@ -112,6 +112,11 @@ impl ShardHost {
         }))
     }
 
+    /// Sets the number of nodes in the cluster, which limits how long read marks wait.
+    pub(crate) fn set_cluster_size(&self, nodes: usize) {
+        self.pacer.set_nodes(nodes);
+    }
+
     /// Starts a replica of a room shard, unless it is already running: opens or creates its store and joins its Raft
     /// group. A new replica waits for a leader to contact it, or for [`Replica::initialize`].
     ///

@@ -16,11 +16,10 @@ use crate::ticks::{TICK, Ticks};
 pub(super) const MAX_LINGER: Duration = TICK.saturating_mul(2);
 /// The shortest tick period. Below it, the pacer already combines commands.
 const MIN_LINGER: Duration = Duration::from_millis(10);
-/// A command lingers for at most the time since its user's previous one, divided by this. A program that awaits each
-/// response in a loop therefore soon stops waiting, even if its commands go to up to seven nodes in turn.
-const PAUSE_DIVISOR: u32 = 8;
-/// How long a user counts as recent. After this long, the previous command no longer shortens the wait.
-const RECENT: Duration = MAX_LINGER.saturating_mul(PAUSE_DIVISOR);
+/// A command lingers for at most the time since its user's previous one, divided by this number, or by one more than the
+/// number of nodes if that is larger. A program that awaits each response in a loop therefore soon stops waiting, even
+/// if its commands go to all nodes in turn.
+const MIN_PAUSE_DIVISOR: u32 = 8;
 /// Commands linger only on a node with this many recent users, which makes two commands per tick. With fewer, waiting
 /// would save almost nothing.
 const MIN_RECENT_USERS: usize = 16;
@@ -37,28 +36,45 @@ pub(super) struct Linger(Mutex<RecentUsers>);
 struct RecentUsers {
     last_command: HashMap<PersonId, Instant>,
     next_expiry: Option<Instant>,
+    nodes: u32,
 }
 
 impl Linger {
+    /// Sets the number of nodes in the cluster.
+    pub(super) fn set_nodes(&self, nodes: usize) {
+        self.0.lock().nodes = u32::try_from(nodes).unwrap_or(u32::MAX);
+    }
+
     /// Records a command of `actor`. Returns the tick at which the command is due, or `None` if it is due now.
     pub(super) fn until(&self, actor: PersonId, ticks: Ticks, now: Instant) -> Option<Instant> {
         let mut recent = self.0.lock();
-        let pause = recent.record(actor, now).map_or(RECENT, |previous| now.duration_since(previous));
+        let pause = recent.record(actor, now).map_or(recent.window(), |previous| now.duration_since(previous));
         if recent.last_command.len() < MIN_RECENT_USERS {
             return None;
         }
         // Each period is half of the previous one, so that the ticks of all periods coincide.
         let periods = std::iter::successors(Some(MAX_LINGER), |period| Some(*period / 2));
-        let period = periods.take_while(|period| *period >= MIN_LINGER).find(|period| *period <= pause / PAUSE_DIVISOR);
+        let period =
+            periods.take_while(|period| *period >= MIN_LINGER).find(|period| *period <= pause / recent.divisor());
         period.map(|period| ticks.after(now, period))
     }
 }
 
 impl RecentUsers {
+    fn divisor(&self) -> u32 {
+        MIN_PAUSE_DIVISOR.max(self.nodes.saturating_add(1))
+    }
+
+    /// How long a user counts as recent. After this long, the previous command no longer shortens the wait.
+    fn window(&self) -> Duration {
+        MAX_LINGER.saturating_mul(self.divisor())
+    }
+
     /// Returns the time of the user's previous command, if it is known.
     fn record(&mut self, actor: PersonId, now: Instant) -> Option<Instant> {
         if self.next_expiry.is_none_or(|at| at <= now) {
-            self.last_command.retain(|_, last| now.duration_since(*last) < RECENT);
+            let window = self.window();
+            self.last_command.retain(|_, last| now.duration_since(*last) < window);
             self.next_expiry = Some(now + EXPIRY_INTERVAL);
         }
         let has_space = self.last_command.len() < MAX_RECENT_USERS || self.last_command.contains_key(&actor);
@@ -94,15 +110,16 @@ pub(super) mod tests {
             assert_eq!(linger.until(user(number), ticks, now), None);
         }
         assert_eq!(linger.until(user(0), ticks, now), Some(now + MAX_LINGER));
-        assert_eq!(linger.until(user(0), ticks, now + RECENT), None, "the node is quiet again");
+        assert_eq!(linger.until(user(0), ticks, now + MAX_LINGER * MIN_PAUSE_DIVISOR), None, "the node is quiet again");
     }
 
     #[tokio::test(start_paused = true)]
     async fn program_that_awaits_each_command_soon_stops_waiting() {
         // The worst case: the program visits the nodes in turn, and their ticks coincide.
-        for count in [1, 3, PAUSE_DIVISOR - 1] {
+        for count in [1, 3, 7, 9, 24] {
             let (ticks, started) = (Ticks::starting_now(), Instant::now());
             let nodes: Vec<_> = (0..count).map(|_| Linger::default()).collect();
+            nodes.iter().for_each(|node| node.set_nodes(nodes.len()));
             let (mut now, mut waited) = (started, Duration::ZERO);
             for node in nodes.iter().cycle().take(1_000) {
                 make_busy(node, ticks, now);

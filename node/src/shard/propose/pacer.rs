@@ -74,6 +74,11 @@ pub(in crate::shard) struct InFlightGuard {
 }
 
 impl Pacer {
+    /// Sets the number of nodes in the cluster.
+    pub(in crate::shard) fn set_nodes(&self, nodes: usize) {
+        self.linger.set_nodes(nodes);
+    }
+
     fn state(&self) -> MutexGuard<'_, State> {
         self.state.lock().expect("lock not poisoned")
     }
