@@ -59,6 +59,7 @@ impl Entry {
             room: room.to_owned(),
             after_seq: self.tracker.map_or(0, |tracker| tracker.last()),
             from_now: self.tracker.is_none(),
+            skip_joins: false,
         })
     }
 

@@ -238,6 +238,9 @@ pub const PUBLIC_READS: u32 = 4;
 /// The link protocol version from which a node reads several shards in one call.
 pub const BATCHED_READS: u32 = 5;
 
+/// The link protocol version from which a node reads the history of several rooms in one call.
+pub const BATCHED_HISTORY: u32 = 6;
+
 /// The maximum size of a gRPC or HTTP request that carries a picture or a policy. It is enough for 10,000 groups with
 /// names of 100 characters.
 const LARGE_REQUEST_BYTES: usize = 1 << 20;

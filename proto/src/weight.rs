@@ -3,8 +3,9 @@
 
 use hansard_domain::limits::{MAX_NOTES_BYTES, MAX_PAGE_BYTES, MAX_SEARCH_PAGE_BYTES};
 
-use crate::cluster::v1::node_call::Call;
-use crate::methods::Method;
+use crate::cluster::v1::{ReadHistory, node_call::Call};
+use crate::methods::{Method, Unary};
+use crate::v1::GetPeopleRequest;
 
 /// The largest estimate for any response, in KiB: a page of the maximum size.
 pub const MAX_RESPONSE_KIB: u32 = 2_112;
@@ -14,6 +15,15 @@ const LISTING_KIB: u32 = 256;
 
 /// The estimate for a list of users, in KiB: 1,000 accounts, most of them with short profiles.
 const PEOPLE_KIB: u32 = 1_024;
+
+/// The size of a user's id in an encoded public request, at least.
+const ENCODED_ID_BYTES: usize = 32;
+
+/// The maximum number of rooms in a `ReadHistories` call.
+pub const MAX_BATCHED_HISTORIES: usize = 32;
+
+/// A node adds no further page to the reply to `ReadHistories` once it has this size, in KiB.
+pub const BATCHED_HISTORIES_KIB: u32 = 64;
 
 /// The size class of a public method's response.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -47,12 +57,17 @@ impl Weight {
 /// exhaustive, so that a new call cannot be forgotten.
 pub fn response_kib(call: &Call) -> u32 {
     match call {
+        // Every session reads a few profiles when it starts, so these calls must not count as a full list.
+        Call::Read(read) if read.method == GetPeopleRequest::PATH => {
+            u32::try_from(read.request.len() / ENCODED_ID_BYTES + 1).map_or(PEOPLE_KIB, |kib| kib.min(PEOPLE_KIB))
+        }
         Call::Read(read) => Method::find(&read.method).map_or(0, |method| method.weight.kib()),
         Call::ReadShards(read) => Method::find(&read.method).map_or(0, |method| method.weight.kib()).max(LISTING_KIB),
-        Call::ReadHistory(request) => match request.limit_bytes {
-            0 => page_kib(MAX_PAGE_BYTES),
-            limit => page_kib(MAX_PAGE_BYTES.min(limit as usize)),
-        },
+        Call::ReadHistory(request) => history_kib(request),
+        Call::ReadHistories(batch) => {
+            let last_page = batch.reads.iter().flat_map(|it| &it.read).map(history_kib).max().unwrap_or(0);
+            MAX_RESPONSE_KIB.min(BATCHED_HISTORIES_KIB + last_page)
+        }
         Call::ReadThread(_)
         | Call::ReadPins(_)
         | Call::ReadMentions(_)
@@ -113,6 +128,13 @@ pub fn response_kib(call: &Call) -> u32 {
     }
 }
 
+fn history_kib(request: &ReadHistory) -> u32 {
+    match request.limit_bytes {
+        0 => page_kib(MAX_PAGE_BYTES),
+        limit => page_kib(MAX_PAGE_BYTES.min(limit as usize)),
+    }
+}
+
 /// Adds headroom, because an entry is larger than its content and a page's last entry may exceed the limit.
 fn page_kib(bytes: usize) -> u32 {
     u32::try_from(2 * bytes / 1_024 + 32).expect("pages are bounded")
@@ -121,7 +143,16 @@ fn page_kib(bytes: usize) -> u32 {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::cluster::v1::{ReadHistory, ReadNotes};
+    use crate::cluster::v1::{Read, ReadNotes};
+
+    #[test]
+    fn get_people_estimate_grows_with_users_up_to_cap() {
+        let of = |people| {
+            let request = prost::Message::encode_to_vec(&GetPeopleRequest { ids: vec!["0".repeat(32); people] }).into();
+            response_kib(&Call::Read(Read { method: GetPeopleRequest::PATH.to_owned(), request, ..Read::default() }))
+        };
+        assert_eq!((of(0), of(1), of(100), of(1_000)), (1, 2, 107, PEOPLE_KIB));
+    }
 
     #[test]
     fn read_notes_estimate_grows_with_users_up_to_cap() {

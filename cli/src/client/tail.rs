@@ -100,6 +100,7 @@ impl Printer {
                     // Most seqs in the range were never used, so printing the range would overstate the loss.
                     return print::line("-- event numbers jump here because of a restore or a failover");
                 }
+                GapReason::Joins => "new members",
                 GapReason::Unspecified => "not shown",
             };
             let (from, to) = (gap.from_seq, gap.to_seq);

@@ -25,8 +25,13 @@ pub(super) async fn read_meta<T: Send + 'static>(
 
 /// Returns the local replica of the call's shard. Fails if there is none, or if the router's placement is stale.
 pub(super) fn addressed_shard(node: &Node, view: &MetaView, call: &wire::NodeCall) -> Result<ShardHandle, Status> {
-    let shard: ShardId = id_of_bytes("shard", &call.shard)?;
-    check_epoch(view, shard, call.epoch)?;
+    local_shard(node, view, &call.shard, call.epoch)
+}
+
+/// Like [`addressed_shard`], for one of the shards that a call lists.
+pub(super) fn local_shard(node: &Node, view: &MetaView, shard: &[u8], epoch: u64) -> Result<ShardHandle, Status> {
+    let shard: ShardId = id_of_bytes("shard", shard)?;
+    check_epoch(view, shard, epoch)?;
     node.member.host.get(shard).ok_or_else(|| reply::not_leader(None))
 }
 

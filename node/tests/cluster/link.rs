@@ -85,7 +85,7 @@ impl Link {
         if welcome.cluster.is_empty() {
             return Ok(None);
         }
-        assert_eq!((welcome.protocol, welcome.cluster.len()), (hansard_proto::methods::BATCHED_READS, 16));
+        assert_eq!((welcome.protocol, welcome.cluster.len()), (hansard_proto::methods::BATCHED_HISTORY, 16));
         let (waiting, directory) = (Waiting::default(), Arc::<Mutex<Directory>>::default());
         let fresh = Arc::<std::sync::atomic::AtomicU64>::default();
         let (feed, feeds) = mpsc::channel(1_024);

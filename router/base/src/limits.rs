@@ -31,6 +31,8 @@ pub const MAX_SENDS: usize = 256;
 pub const MAX_CALLS: usize = 64;
 /// History page reads in flight per session.
 pub const MAX_PAGES: usize = 8;
+/// How many first pages of follows count as one of [`MAX_PAGES`]. They are much smaller than later pages.
+pub const FIRST_PAGES_PER_PAGE: usize = 4;
 /// Entries per history page.
 pub const PAGE_ENTRIES: u32 = 256;
 /// Content bytes per history page.

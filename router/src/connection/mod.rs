@@ -4,6 +4,7 @@ mod calls;
 mod driver;
 mod flights;
 mod io;
+mod pages;
 mod perform;
 mod read_deadline;
 

@@ -7,27 +7,24 @@ use futures_util::StreamExt;
 use futures_util::future::BoxFuture;
 use futures_util::stream::FuturesUnordered;
 use hansard_domain::{Action, RoomId};
-use hansard_proto::cluster::v1::ReadHistory;
-use hansard_proto::cluster::v1::node_call::Call;
-use hansard_proto::cluster::v1::node_reply::Outcome;
-use hansard_proto::convert::bytes;
+use hansard_proto::cluster::v1::HistoryPages;
 use hansard_proto::rpc::Status;
 use hansard_proto::status;
 use hansard_proto::v1::connect_response::Frame;
 use hansard_proto::v1::{Pong, Welcome};
-use hansard_router_base::directory::{NoticeStanding, Target};
+use hansard_router_base::directory::NoticeStanding;
 use hansard_router_base::inbox::{Inbox, ProposalOutcome};
-use hansard_router_base::limits::{FIRST_PAGE_BYTES, FIRST_PAGE_ENTRIES, PAGE_BYTES, PAGE_ENTRIES};
+use hansard_router_base::limits::OUTBOUND_HARD_FRAMES;
 use hansard_router_base::metrics::Metrics;
 use hansard_router_base::own_update::OwnUpdate;
 use hansard_router_base::pace::Pace;
 use hansard_router_base::principal::Principal;
+use hansard_router_base::reason;
 use hansard_router_base::requests::proposal::{Committed, Proposal};
 use hansard_router_base::upstream::{Caller, Conn, FailedAttempt};
-use hansard_router_base::{reason, refuse};
 use hansard_router_session::codec::Tag;
 use hansard_router_session::codec::spelling::Spelling;
-use hansard_router_session::hub::Read;
+use hansard_router_session::hub::{Joins, Read};
 use hansard_router_session::session::{Admission, Effect, End, Page, PageRequest, Rings, Secret, Session};
 use hansard_runtime::telemetry;
 use tokio::time::Instant;
@@ -36,7 +33,7 @@ use tracing::Instrument;
 
 use super::calls::Calls;
 use super::flights::{Flight, Flights};
-use super::{Connection, Outbound};
+use super::{Connection, Outbound, pages};
 use crate::edge::Edge;
 use crate::read_turns::{self, QueuePosition};
 use crate::{notice, unary};
@@ -50,6 +47,8 @@ enum Done {
     /// The reply to a call, with the bytes that were reserved for it.
     Reply(u64, usize, Result<(prost_types::Any, bool), Status>),
     Page(PageRequest, Result<Page, Status>),
+    /// The reply to a batch of first pages. A request without a page needs a call of its own.
+    FirstPages(Vec<PageRequest>, Result<HistoryPages, Status>),
     /// The wait for the session's turn to read has ended. Holds its place in the queue if the wait timed out.
     ReadTurn(Option<QueuePosition>),
 }
@@ -72,6 +71,8 @@ struct Work {
     calls: Calls,
     /// The reads that wait for the session's turn. The session's limits on calls and pages bound their number.
     deferred: Vec<Effect>,
+    /// The first pages that follows have just requested. They are read together.
+    first_pages: Vec<PageRequest>,
     /// Node links that have newly queued proposals, and whose writers have not been woken yet.
     queued: Vec<Arc<Conn>>,
 }
@@ -107,6 +108,7 @@ impl Performer {
     /// Performs all effects. If the session ended, returns its `End`, which is always the last effect.
     pub(super) fn perform(&mut self, effects: &mut Vec<Effect>, out: &mut Outbound) -> Option<End> {
         let end = self.perform_all(effects, out);
+        self.read_first_pages();
         // Wake each link's writer only once, now that all proposals are queued.
         self.work.iter_mut().flat_map(|work| work.queued.drain(..)).for_each(|conn| conn.kick());
         end
@@ -157,7 +159,9 @@ impl Performer {
                 Effect::Propose(proposal, spelling) => self.propose(proposal, spelling),
                 Effect::Probe => out.probe = true,
                 Effect::Call(call) => self.work().calls.push(call),
+                Effect::Page(request) if request.is_first => self.work().first_pages.push(request),
                 Effect::Page(request) => self.page(request),
+                Effect::Attach(room, joins) => self.attach(room, joins, out),
                 Effect::End(end) => return Some(end),
                 effect => self.perform_sync(effect),
             }
@@ -165,11 +169,20 @@ impl Performer {
         None
     }
 
+    /// Attaches the session to a room's hub, and sends it the presence of the room's members. That bypasses the inbox,
+    /// which would overflow when many follows start together.
+    fn attach(&self, room: RoomId, joins: Joins, out: &mut Outbound) {
+        let (Connection { edge, codec, .. }, Some(who)) = (&*self.connection, &self.principal) else { return };
+        edge.hubs.attach(room, who.person, self.inbox.clone(), joins);
+        if out.len() < OUTBOUND_HARD_FRAMES / 2 {
+            edge.presence.of_members(room).into_iter().for_each(|presence| out.push(codec.presence(presence)));
+        }
+    }
+
     /// Performs an effect that completes synchronously. Does nothing if the session is not authenticated.
     fn perform_sync(&self, effect: Effect) {
         let (edge, Some(who)) = (&self.connection.edge, &self.principal) else { return };
         match effect {
-            Effect::Attach(room) => edge.presence.attach(room, who.person, &self.inbox),
             Effect::ObservedMembers(room, seq, people) => edge.presence.observe_members(room, who.person, seq, people),
             Effect::Detach(room) => edge.hubs.detach(room, self.inbox.session, edge.upstream.as_ref()),
             Effect::Typing(_) | Effect::Presence { .. } if edge.presence.is_disabled => {}
@@ -195,6 +208,18 @@ impl Performer {
                 session.on_reply(id, result, effects);
             }
             Done::Page(request, result) => session.on_page(Instant::now(), request, result, effects),
+            Done::FirstPages(requests, reply) => {
+                let now = Instant::now();
+                for (index, request) in requests.into_iter().enumerate() {
+                    match reply.as_ref().map(|pages| pages.results.get(index)?.page.as_ref()) {
+                        Ok(None) => self.page(request),
+                        Ok(Some(page)) => {
+                            session.on_page(now, request, Ok(Page::from_wire(request.room, page)), effects)
+                        }
+                        Err(status) => session.on_page(now, request, Err(status.clone()), effects),
+                    }
+                }
+            }
             Done::ReadTurn(None) => {
                 self.read_turn = ReadTurn::Granted;
                 effects.extend(std::mem::take(&mut self.work().deferred));
@@ -345,8 +370,27 @@ impl Performer {
     fn page(&mut self, request: PageRequest) {
         let Some(who) = self.principal.clone() else { return };
         let edge = self.connection.edge.clone();
-        let work = async move { Done::Page(request, page(&edge, &who, request).await) };
+        let work = async move { Done::Page(request, pages::read(&edge, &who, request).await) };
         self.start(work.instrument(tracing::debug_span!("replay")));
+    }
+
+    /// Reads the requested first pages with one call to each node.
+    fn read_first_pages(&mut self) {
+        let Some(work) = self.work.as_mut().filter(|work| !work.first_pages.is_empty()) else { return };
+        let requests = std::mem::take(&mut work.first_pages);
+        let Some(who) = self.principal.clone() else { return };
+        let edge = self.connection.edge.clone();
+        let reads = requests.into_iter().map(|request| (request, request.room, pages::to_wire(request)));
+        let (batches, others) = edge.upstream.batch_histories(reads);
+        others.into_iter().for_each(|request| self.page(request));
+        for batch in batches {
+            let (edge, who) = (edge.clone(), who.clone());
+            let work = async move {
+                let reply = edge.upstream.read_histories(&who, &batch).await;
+                Done::FirstPages(batch.tags, reply)
+            };
+            self.start(work.instrument(tracing::debug_span!("replay")));
+        }
     }
 }
 
@@ -396,27 +440,6 @@ async fn admit(connection: &Connection, inbox: Arc<Inbox>, token: &str) -> Resul
 /// Generates a session id that is unique enough to find the session in the logs of all routers.
 fn session_name(edge: &Edge, session: u64) -> String {
     format!("{:08x}-{session}", edge.entropy().next_u64() >> 32)
-}
-
-async fn page(edge: &Edge, who: &Principal, request: PageRequest) -> Result<Page, Status> {
-    let PageRequest { room, after, from_now, is_first, .. } = request;
-    let (limit, limit_bytes) =
-        if is_first { (FIRST_PAGE_ENTRIES, FIRST_PAGE_BYTES) } else { (PAGE_ENTRIES, PAGE_BYTES) };
-    let call = Call::ReadHistory(ReadHistory {
-        room: bytes(room),
-        after_seq: after,
-        limit,
-        limit_bytes,
-        from_now,
-        ..ReadHistory::default()
-    });
-    let read = std::pin::pin!(async {
-        edge.upstream.call(Some(who), Target::Room(room), call).await.map_err(refuse::Fault::Node)
-    });
-    match edge.refusals().dispatch(who, read).await?.0 {
-        Outcome::History(page) => Ok(Page::from_wire(room, &page)),
-        _ => Err(refuse::unexpected_response().into_status()),
-    }
 }
 
 impl Rings for Performer {

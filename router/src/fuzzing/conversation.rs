@@ -131,7 +131,7 @@ impl Conversation {
             Effect::SendPresence(presence) => RouterAction::Respond(response(presence.frame())),
             Effect::End(end) => RouterAction::End(end.reconnect_frame().map(response)),
             Effect::Admit(_)
-            | Effect::Attach(_)
+            | Effect::Attach(..)
             | Effect::Detach(_)
             | Effect::ObservedMembers(..)
             | Effect::Probe

@@ -8,10 +8,11 @@ use hansard_proto::cluster::v1::Signal;
 use hansard_proto::convert::bytes;
 use hansard_router_base::convert;
 use hansard_router_base::directory::Target;
-use hansard_router_base::inbox::{Inbox, SoftEvent};
+use hansard_router_base::inbox::SoftEvent;
 use hansard_router_base::limits::PRESENCE_ROOMS;
 use hansard_router_base::sessions::Sessions;
 use hansard_router_base::upstream::Upstream;
+use hansard_router_session::codec::UserPresence;
 use hansard_router_session::hub::{Hubs, People};
 use hansard_runtime::Clock;
 use prost::Message;
@@ -61,14 +62,17 @@ impl PresenceRelay {
         self.forward(change);
     }
 
-    /// Adds a follower, and sends it the current presence of the room's members.
-    pub(crate) fn attach(&self, room: RoomId, person: PersonId, inbox: &Arc<Inbox>) {
-        self.hubs.attach(room, person, inbox.clone());
-        if !self.presences().is_empty() {
-            self.presence_events(self.hubs.members(room), MAX_INITIAL_PRESENCES)
-                .into_iter()
-                .for_each(|soft| inbox.soft(soft));
+    /// Returns the current presence of a room's members, for a new follower.
+    pub(crate) fn of_members(&self, room: RoomId) -> Vec<UserPresence> {
+        if self.presences().is_empty() {
+            return Vec::new();
         }
+        let (members, presences) = (self.hubs.members(room), self.presences());
+        let presence_of = |person| {
+            let ((availability, answer_at_s), _) = presences.get(person)?;
+            Some(UserPresence { person, availability, answer_at_s })
+        };
+        members.into_iter().filter_map(presence_of).take(MAX_INITIAL_PRESENCES).collect()
     }
 
     /// Records that a follower was a member at this seq, along with the other members seen in its replayed history.
@@ -88,7 +92,7 @@ impl PresenceRelay {
             let change = self.presences().reannounce(*person, Instant::now());
             self.forward(change);
         }
-        self.presence_events(members, usize::MAX).into_iter().for_each(|soft| self.hubs.broadcast(room, &soft));
+        self.presence_events(members).into_iter().for_each(|soft| self.hubs.broadcast(room, &soft));
     }
 
     /// Handles a presence signal from another router, or from a node on behalf of a router that is gone.
@@ -115,7 +119,7 @@ impl PresenceRelay {
             Instant::now(),
         );
         if change.is_none() {
-            let known = self.presence_events(vec![person], 1);
+            let known = self.presence_events(vec![person]);
             new.iter().for_each(|(room, _)| known.iter().for_each(|soft| self.hubs.broadcast(*room, soft)));
         }
         self.forward(change);
@@ -124,6 +128,7 @@ impl PresenceRelay {
     /// Forwards held-back changes that are due, expires presences that were not repeated, and repeats local ones.
     pub(crate) fn tick(&self) {
         self.withdraw_unused_interest();
+        self.hubs.flush_presence();
         let now = Instant::now();
         let due = self.presences().due(now);
         self.forward(due);
@@ -153,14 +158,10 @@ impl PresenceRelay {
         self.repeats().next(now)
     }
 
-    /// Returns the known presences of these users as events, at most `limit` of them.
-    fn presence_events(&self, people: Vec<PersonId>, limit: usize) -> Vec<SoftEvent> {
+    /// Returns the known presences of these users as events.
+    fn presence_events(&self, people: Vec<PersonId>) -> Vec<SoftEvent> {
         let presences = self.presences();
-        people
-            .into_iter()
-            .filter_map(|person| Some(presence_of(person, presences.get(person)?.0)))
-            .take(limit)
-            .collect()
+        people.into_iter().filter_map(|person| Some(presence_of(person, presences.get(person)?.0))).collect()
     }
 
     fn forward(&self, changes: impl IntoIterator<Item = Change>) {

@@ -323,7 +323,12 @@ impl Crowd {
                 continue;
             }
             let room = self.follows.room_id(self.follows.room(follow)).to_owned();
-            let frame = Frame::Follow(Follow { room, after_seq: self.follows.cursor(follow), from_now: false });
+            let frame = Frame::Follow(Follow {
+                room,
+                after_seq: self.follows.cursor(follow),
+                from_now: false,
+                skip_joins: false,
+            });
             if session.send(person, frame).is_err() {
                 return self.set_timer(self.clock.now() + RETRY, Timer::Refollow(person));
             }

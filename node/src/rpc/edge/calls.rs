@@ -15,10 +15,11 @@ use hansard_proto::{
 use super::{
     cluster::{coordination, operate, status_view},
     compliance::{abuse, audit, audit_search, audited_access, dry_run, erasure, policy, quarantine, reviews},
+    confirmation::Confirmed,
     handler::{Handler, handler},
     identity::{accounts, deferrals, people, restricted_bots},
     legacy,
-    reads::{self, ReadContext, batch::Confirmed},
+    reads::{self, ReadContext},
     rooms::{branches, claims, history, hooks, imports, lookups},
 };
 use crate::{
@@ -119,6 +120,10 @@ async fn dispatch(node: &Arc<Node>, call: wire::NodeCall, confirmed: Confirmed) 
         _ if call.as_of => handler(as_of(cx, body), Outcome::AsOf).await,
         Call::Read(read) => reads::handle(&cx, read).await.map(Outcome::Response),
         Call::ReadShards(read) => handler(reads::batch::handle(&cx, read, confirmed), Outcome::ShardResponses).await,
+        Call::ReadHistories(batch) => handler(history::read_batch(caller, batch, confirmed), Outcome::Histories).await,
+        Call::ReadHistory(params) => {
+            handler(history::read(node, &addressed()?, caller, params, confirmed), Outcome::History).await
+        }
         _ => {
             if let Some(handler) = legacy::handle(&cx, body).or_else(|| on_node(&cx, body)) {
                 return handler.await;
@@ -228,7 +233,6 @@ fn in_shard<'a>(node: &'a Arc<Node>, shard: &'a ShardHandle, principal: Principa
         Call::ImportRoom(params) => handler(imports::room(node, shard, principal, params), Outcome::Response),
         Call::ImportItems(params) => handler(imports::items(node, shard, principal, params), Outcome::Response),
 
-        Call::ReadHistory(params) => handler(history::read(node, shard, principal, params), Outcome::History),
         Call::ReadFile(params) => handler(history::read_file(node, shard, principal, params), Outcome::File),
         Call::CheckRooms(params) => handler(policy::check_rooms(node, shard, principal, params), Outcome::SplitRooms),
         Call::AskReview(params) => handler(reviews::decide(node, shard, principal, params), Outcome::Reviews),

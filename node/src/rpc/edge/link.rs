@@ -17,7 +17,7 @@ use tonic::{Code, Streaming};
 use tracing::Instrument;
 
 use super::{
-    calls, reads,
+    calls, confirmation,
     rooms::proposals::{self, BatchContext, RoutedProposal},
 };
 use crate::bots;
@@ -32,7 +32,7 @@ use crate::{
 };
 
 /// The newest link protocol version that this node supports.
-const PROTOCOL: u32 = hansard_proto::methods::BATCHED_READS;
+const PROTOCOL: u32 = hansard_proto::methods::BATCHED_HISTORY;
 
 /// The deadline of a call if the router does not set one.
 const DEFAULT_DEADLINE: Duration = Duration::from_secs(10);
@@ -286,8 +286,7 @@ impl PendingCall {
     async fn answer(mut self, call: wire::NodeCall, page: Option<Page>) {
         let deadline = deadline(call.deadline_ms);
         let answer = async {
-            // Confirm leadership first, so that a stalled shard does not hold another shard's page budget.
-            let confirmed = reads::batch::confirm(&self.node, &call).await;
+            let confirmed = confirmation::confirm(&self.node, &call).await;
             if let Some(page) = page {
                 self.permit._page = Some(page.wait().await);
             }

@@ -3,6 +3,7 @@
 mod calls;
 mod cluster;
 mod compliance;
+mod confirmation;
 mod handler;
 mod identity;
 mod legacy;

@@ -141,6 +141,21 @@ impl Inbox {
 
     /// Queues a soft event, replacing one that it supersedes. On overflow, drops the oldest event of the lowest rank.
     pub fn soft(&self, soft: SoftEvent) {
+        wake(self.queue_soft(soft));
+    }
+
+    /// Like [`Inbox::soft`], but wakes the session only if the queue is half full. Returns true for the first event in
+    /// the queue: the caller must then wake the session soon.
+    pub fn soft_later(&self, soft: SoftEvent) -> bool {
+        let state = self.queue_soft(soft);
+        let queued = state.contents.soft.len();
+        if queued >= INBOX_SIGNALS / 2 {
+            wake(state);
+        }
+        queued == 1
+    }
+
+    fn queue_soft(&self, soft: SoftEvent) -> MutexGuard<'_, State> {
         let mut state = self.lock();
         let (syncs_rooms, contents) = (state.syncs_rooms, &mut state.contents);
         if let Some(before) = contents.soft.iter_mut().find(|before| soft.replaces(before)) {
@@ -164,7 +179,7 @@ impl Inbox {
                 }
             }
         }
-        wake(state);
+        state
     }
 
     /// Orders the session to close; the first order wins.

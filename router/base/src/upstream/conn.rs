@@ -12,7 +12,7 @@ use hansard_proto::cluster::v1::node_call::Call;
 use hansard_proto::cluster::v1::node_reply::Outcome;
 use hansard_proto::cluster::v1::{self as wire, LinkHello, LinkRequest, NodeCall, NodeReply};
 use hansard_proto::hot::ProposeCall;
-use hansard_proto::methods::{BATCHED_READS, PUBLIC_READS};
+use hansard_proto::methods::{BATCHED_HISTORY, BATCHED_READS, PUBLIC_READS};
 use hansard_proto::{convert, status};
 use prost::Message;
 use tokio::sync::{Notify, oneshot};
@@ -103,6 +103,11 @@ impl Conn {
     /// Whether the node can read several shards in one call.
     pub(super) fn supports_batched_reads(&self) -> bool {
         self.protocol >= BATCHED_READS
+    }
+
+    /// Whether the node can read the history of several rooms in one call.
+    pub(super) fn supports_batched_history(&self) -> bool {
+        self.protocol >= BATCHED_HISTORY
     }
 
     /// Queues a proposal, whose response goes to `caller`. It is sent after the next [`Conn::kick`]. Returns the call's

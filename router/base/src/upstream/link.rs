@@ -22,7 +22,7 @@ use crate::conn_id::ConnId;
 
 const LINK: PathAndQuery = PathAndQuery::from_static("/hansard.cluster.v1.EdgeService/Link");
 /// The newest link protocol version that this router supports.
-const PROTOCOL: u32 = hansard_proto::methods::BATCHED_READS;
+const PROTOCOL: u32 = hansard_proto::methods::BATCHED_HISTORY;
 /// How long a node may take to send its welcome.
 const WELCOME_TIMEOUT: Duration = Duration::from_secs(5);
 /// The maximum size of a batch from a node, in bytes. A batch holds several pages and feeds of up to 1 MiB each.

@@ -6,6 +6,7 @@ mod caller;
 mod conn;
 mod feeds;
 mod growth;
+mod histories;
 mod link;
 pub mod marks;
 mod near;
@@ -35,6 +36,7 @@ pub use call::{FailedAttempt, Ticket};
 pub use caller::Caller;
 pub use conn::Conn;
 pub use feeds::{Feeds, Start};
+pub use histories::HistoryBatch;
 pub use link::{LinkError, OpenLink};
 pub use shards::{BatchedRead, ShardReply};
 

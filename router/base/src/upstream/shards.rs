@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
+use std::time::Duration;
 
 use bytes::Bytes;
 use futures_util::FutureExt;
@@ -90,6 +91,25 @@ impl Upstream {
         // The call counts against the limits of one shard. Users are spread over the node's shards.
         let (index, route) = group.shards[usize::from(who.person.slot()) % group.shards.len()];
         let (target, call) = (read.requests[index].0, Call::ReadShards(to_wire(read, &group.shards)));
+        // Only separate calls can use a nearby replica in place of a silent leader.
+        let patience = (read.as_of && self.directory.has_homes()).then_some(HEAD_START);
+        let reply = self.call_once(who, &group.conn, (target, route), call, patience).await?;
+        let Some(Outcome::ShardResponses(responses)) = reply else { return Ok(Vec::new()) };
+        let mut replies =
+            responses.shards.into_iter().map(|shard| shard.response.map_or(ShardReply::Failed, ShardReply::Response));
+        Ok(group.shards.iter().map(|(index, _)| (*index, replies.next().unwrap_or(ShardReply::Skipped))).collect())
+    }
+
+    /// Makes one attempt at a batched read. Returns `None` if its parts need separate calls, which is also the case if
+    /// no reply arrives within `patience`.
+    pub(super) async fn call_once(
+        &self,
+        who: &Principal,
+        conn: &Conn,
+        (target, route): (Target, Route),
+        call: Call,
+        patience: Option<Duration>,
+    ) -> Result<Option<Outcome>, Status> {
         let _held = self.page_permit(Some(who), target, &call).await?;
         let call = NodeCall {
             shard: bytes(route.shard),
@@ -101,25 +121,20 @@ impl Upstream {
             ..NodeCall::default()
         };
         let started = Instant::now();
-        let reply = group.conn.call(route.shard, call, started + CALL_TIMEOUT);
-        let reply = if read.as_of && self.directory.has_homes() {
-            // Only separate calls can use a nearby replica in place of a silent leader.
-            tokio::time::timeout(HEAD_START, reply).await.unwrap_or(Err(Lost::Unknown))
-        } else {
-            reply.await
+        let reply = conn.call(route.shard, call, started + CALL_TIMEOUT);
+        let reply = match patience {
+            Some(patience) => tokio::time::timeout(patience, reply).await.unwrap_or(Err(Lost::Unknown)),
+            None => reply.await,
         };
         let result = match reply {
-            Ok(outcome @ Outcome::ShardResponses(_)) => Ok(outcome),
             Ok(Outcome::Status(why)) if is_final(&why) => Err(why),
+            Ok(Outcome::Status(_)) | Err(Lost::Down | Lost::Unknown) => return Ok(None),
+            Ok(outcome) => Ok(outcome),
             Err(Lost::Full) => Err(refuse::overloaded("calls to a node", LINK_CALLS)),
             Err(Lost::Late) => Err(self.with_office_name(target, status::unknown_outcome(UNKNOWN_OUTCOME_TEXT))),
-            _ => return Ok(Vec::new()),
         };
         self.metrics.upstream(&result, Some(started.elapsed()));
-        let Outcome::ShardResponses(responses) = result? else { return Ok(Vec::new()) };
-        let mut replies =
-            responses.shards.into_iter().map(|shard| shard.response.map_or(ShardReply::Failed, ShardReply::Response));
-        Ok(group.shards.iter().map(|(index, _)| (*index, replies.next().unwrap_or(ShardReply::Skipped))).collect())
+        result.map(Some)
     }
 }
 

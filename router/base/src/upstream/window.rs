@@ -30,7 +30,7 @@ pub(super) enum Class {
 impl Class {
     pub(super) fn of(call: &NodeCall) -> Self {
         match call.call {
-            Some(Call::Read(_) | Call::ReadShards(_) | Call::ReadHistory(_)) => Self::Read,
+            Some(Call::Read(_) | Call::ReadShards(_) | Call::ReadHistory(_) | Call::ReadHistories(_)) => Self::Read,
             Some(Call::ResolvePerson(_) | Call::ReadCredentials(_)) => Self::Lookup,
             _ => Self::General,
         }

@@ -7,11 +7,21 @@ use hansard_router_base::inbox::Inbox;
 
 use super::quick_map::{QuickMap, quick_map};
 
+/// Whether a follower receives the entries that add members. Sending each to every follower makes filling a room cost
+/// the square of its size.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Joins {
+    Delivered,
+    /// The follower is not woken for joins, and passes each run of them in one step.
+    Skipped,
+}
+
 #[derive(Debug)]
 struct Follower {
     person: PersonId,
     inbox: Arc<Inbox>,
-    /// The follower's last index in `waiting`. The follower is waiting only if its inbox is still at that index.
+    joins: Joins,
+    /// The follower's last index in its list in `waiting`. It is waiting only if its inbox is still at that index.
     index: usize,
 }
 
@@ -25,13 +35,13 @@ impl Follower {
 #[derive(Debug)]
 pub(super) struct Followers {
     all: QuickMap<u64, Follower>,
-    /// The followers that have read since their last notification.
-    waiting: Vec<Arc<Inbox>>,
+    /// The followers that have read since their last notification, indexed by [`Joins`].
+    waiting: [Vec<Arc<Inbox>>; 2],
 }
 
 impl Followers {
     pub(super) fn new() -> Self {
-        Self { all: quick_map(), waiting: Vec::new() }
+        Self { all: quick_map(), waiting: Default::default() }
     }
 
     pub(super) fn len(&self) -> usize {
@@ -39,36 +49,46 @@ impl Followers {
     }
 
     /// Adds a follower. It is notified of new entries only after its first read.
-    pub(super) fn add(&mut self, person: PersonId, inbox: Arc<Inbox>) {
+    pub(super) fn add(&mut self, person: PersonId, inbox: Arc<Inbox>, joins: Joins) {
         self.remove(inbox.session);
-        self.all.insert(inbox.session, Follower { person, inbox, index: usize::MAX });
+        self.all.insert(inbox.session, Follower { person, inbox, joins, index: usize::MAX });
     }
 
     pub(super) fn remove(&mut self, session: u64) {
-        let Some(removed) = self.all.remove(&session).filter(|removed| removed.is_in(&self.waiting)) else { return };
-        self.waiting.swap_remove(removed.index);
-        if let Some(moved) = self.waiting.get(removed.index).and_then(|inbox| self.all.get_mut(&inbox.session)) {
+        let Some(removed) = self.all.remove(&session) else { return };
+        let waiting = &mut self.waiting[removed.joins as usize];
+        if !removed.is_in(waiting) {
+            return;
+        }
+        waiting.swap_remove(removed.index);
+        if let Some(moved) = waiting.get(removed.index).and_then(|inbox| self.all.get_mut(&inbox.session)) {
             moved.index = removed.index;
         }
     }
 
-    /// Marks the session as waiting, so that it is notified of the next entry.
-    pub(super) fn wait(&mut self, session: u64) {
+    /// Marks the session as waiting, so that it is notified of the next entry. Returns how it reads joins.
+    pub(super) fn wait(&mut self, session: u64) -> Joins {
         let followers = self.all.len();
-        let Some(follower) = self.all.get_mut(&session).filter(|follower| !follower.is_in(&self.waiting)) else {
-            return;
-        };
-        if self.waiting.is_empty() {
-            // Reserve space for all followers, since the others will also read and then wait.
-            self.waiting.reserve_exact(followers);
+        let Some(follower) = self.all.get_mut(&session) else { return Joins::Delivered };
+        let waiting = &mut self.waiting[follower.joins as usize];
+        if !follower.is_in(waiting) {
+            if waiting.is_empty() {
+                // Reserve space for all followers, since the others will also read and then wait.
+                waiting.reserve_exact(followers);
+            }
+            follower.index = waiting.len();
+            waiting.push(follower.inbox.clone());
         }
-        follower.index = self.waiting.len();
-        self.waiting.push(follower.inbox.clone());
+        follower.joins
     }
 
-    /// Removes and returns the waiting followers. The caller must notify each of them.
-    pub(super) fn take_waiting(&mut self) -> Vec<Arc<Inbox>> {
-        std::mem::take(&mut self.waiting)
+    /// Removes and returns the followers that wait for the new entries. The caller must notify each of them.
+    pub(super) fn take_waiting(&mut self, only_joins: bool) -> Vec<Arc<Inbox>> {
+        let mut woken = std::mem::take(&mut self.waiting[Joins::Delivered as usize]);
+        if !only_joins {
+            woken.extend(std::mem::take(&mut self.waiting[Joins::Skipped as usize]));
+        }
+        woken
     }
 
     pub(super) fn iter(&self) -> impl Iterator<Item = (PersonId, &Arc<Inbox>)> {
@@ -96,7 +116,7 @@ mod tests {
                 let session = inboxes[who].session;
                 match step {
                     0 | 1 => {
-                        followers.add(PersonId::SYSTEM, inboxes[who].clone());
+                        followers.add(PersonId::SYSTEM, inboxes[who].clone(), [Joins::Delivered, Joins::Skipped][usize::from(step)]);
                         following.insert(session);
                         waiting.remove(&session);
                     }
@@ -110,7 +130,7 @@ mod tests {
                         waiting.extend(following.get(&session).copied());
                     }
                     _ => {
-                        let mut notified: Vec<_> = followers.take_waiting().iter().map(|inbox| inbox.session).collect();
+                        let mut notified: Vec<_> = followers.take_waiting(false).iter().map(|inbox| inbox.session).collect();
                         notified.sort_unstable();
                         prop_assert_eq!(notified, Vec::from_iter(std::mem::take(&mut waiting)));
                     }

@@ -5,6 +5,7 @@ mod budget;
 mod coalesce;
 mod followers;
 mod people;
+mod presence_wakes;
 mod quick_map;
 mod ring;
 mod room;
@@ -28,6 +29,7 @@ use hansard_router_base::upstream::Feeds;
 use tokio::sync::Notify;
 use tokio::time::Instant;
 
+pub use followers::Joins;
 pub use people::People;
 pub use ring::Read;
 #[cfg(test)]
@@ -36,6 +38,8 @@ pub use shared::SharedEvent;
 
 use budget::Budget;
 use coalesce::{Arrival, WriteDemand};
+use presence_wakes::PresenceWakes;
+use quick_map::quick_map;
 use room::{Feed, Room};
 use rooms::{Hub, Rooms};
 
@@ -65,6 +69,8 @@ pub struct Hubs {
     budget: Budget,
     /// Presence is disabled in rooms with more followers than this.
     presence_followers: usize,
+    /// Locked after a room.
+    presence_wakes: Mutex<PresenceWakes>,
     wake: Notify,
     demand: Mutex<WriteDemand>,
     /// The earliest deadline of each room that has delayed wake-ups. Locked after a room.
@@ -86,6 +92,7 @@ impl Hubs {
             interest: Arc::default(),
             budget: Budget::new(ring_bytes),
             presence_followers,
+            presence_wakes: Mutex::new(PresenceWakes::new(Instant::now())),
             wake: Notify::new(),
             demand: Mutex::new(WriteDemand::new(threads, Instant::now())),
             deadlines: Mutex::default(),
@@ -99,7 +106,7 @@ impl Hubs {
     }
 
     /// Adds a follower, and creates the room's hub if it has none.
-    pub fn attach(&self, id: RoomId, person: PersonId, inbox: Arc<Inbox>) {
+    pub fn attach(&self, id: RoomId, person: PersonId, inbox: Arc<Inbox>, joins: Joins) {
         let mut rooms = self.rooms.write(id);
         let hub = rooms.entry(id).or_insert_with(|| {
             self.want(id);
@@ -108,7 +115,7 @@ impl Hubs {
             room.ring = self.budget.ring();
             Arc::new(Mutex::new(room))
         });
-        lock(hub).attach(person, inbox);
+        lock(hub).attach(person, inbox, joins);
     }
 
     /// Removes a follower, and drops the room's hub if no followers remain.
@@ -277,24 +284,29 @@ impl Hubs {
         !self.learn(id, Vec::new(), learn).is_empty()
     }
 
-    /// Sends a soft event to a room's followers, unless presence is disabled in the room.
-    pub fn broadcast(&self, id: RoomId, soft: &SoftEvent) {
-        if let Some(hub) = self.rooms.get(id) {
-            lock(&hub).audience().for_each(|inbox| inbox.soft(soft.clone()));
+    /// Sends a presence to a room's followers, unless presence is disabled in the room.
+    pub fn broadcast(&self, id: RoomId, presence: &SoftEvent) {
+        let Some(hub) = self.rooms.get(id) else { return };
+        let (room, mut wakes, now) = (lock(&hub), lock(&self.presence_wakes), Instant::now());
+        room.audience().for_each(|inbox| wakes.send(inbox, presence, now));
+    }
+
+    /// Sends a user's presence to the followers of all that user's rooms, once per session.
+    pub fn broadcast_about(&self, person: PersonId, presence: &SoftEvent) {
+        let (mut notified, now) = (quick_map(), Instant::now());
+        for (_, hub) in self.rooms_with(person) {
+            let (room, mut wakes) = (lock(&hub), lock(&self.presence_wakes));
+            if room.people.is_member(person) {
+                let is_new = |inbox: &&Arc<Inbox>| notified.insert(inbox.session, ()).is_none();
+                room.audience().filter(is_new).for_each(|inbox| wakes.send(inbox, presence, now));
+            }
         }
     }
 
-    /// Sends a soft event about a user to the followers of all that user's rooms, once per session.
-    pub fn broadcast_about(&self, person: PersonId, soft: &SoftEvent) {
-        let mut notified = HashSet::new();
-        for (_, hub) in self.rooms_with(person) {
-            let room = lock(&hub);
-            for inbox in room.audience().filter(|_| room.people.is_member(person)) {
-                if notified.insert(inbox.session) {
-                    inbox.soft(soft.clone());
-                }
-            }
-        }
+    /// Wakes the sessions whose presence events were delayed. Call it several times a second.
+    pub fn flush_presence(&self) {
+        let delayed = lock(&self.presence_wakes).take_delayed();
+        delayed.for_each(|inbox| inbox.wake());
     }
 
     /// Returns the known members of a room, or an empty list if presence is disabled there.

@@ -1,6 +1,7 @@
 //! The recent entries of a room, without holes.
 
 use std::collections::VecDeque;
+use std::ops::RangeInclusive;
 use std::sync::Arc;
 
 use hansard_router_base::limits::{RING_BYTES, RING_ENTRIES};
@@ -15,6 +16,8 @@ pub enum Read {
     NotReady,
     /// The ring no longer has the entry after the cursor. The follower must replay from storage.
     Behind,
+    /// The entries after the cursor are joins, up to and including this seq. The follower must read again after them.
+    Joins { to: u64 },
     /// The next entries, ascending and contiguous. The list is empty if the follower has caught up.
     Entries {
         entries: Vec<Arc<SharedEvent>>,
@@ -37,6 +40,8 @@ pub(crate) enum Pushed {
 pub(crate) struct Ring {
     after: Option<u64>,
     entries: VecDeque<Arc<SharedEvent>>,
+    /// The runs of joins, as ascending ranges of seqs. The first may reach back beyond the oldest entry.
+    joins: VecDeque<RangeInclusive<u64>>,
     bytes: usize,
     total_bytes: Arc<RingBytes>,
     /// The ring's position in the eviction order of its budget.
@@ -57,6 +62,7 @@ impl Ring {
     pub(crate) fn on_subscribed(&mut self, after: u64) {
         if self.head().is_none_or(|head| after > head) {
             self.entries.clear();
+            self.joins.clear();
             self.bytes = 0;
             self.after = Some(after);
         }
@@ -70,6 +76,10 @@ impl Ring {
         }
         if entry.seq != head + 1 {
             return Pushed::Hole;
+        }
+        if entry.is_join {
+            let run = self.joins.pop_back_if(|run| *run.end() == head);
+            self.joins.push_back(run.map_or(entry.seq, |run| *run.start())..=entry.seq);
         }
         self.bytes += entry.cost();
         entry.count(&self.total_bytes);
@@ -92,6 +102,15 @@ impl Ring {
         Read::Entries { entries, more }
     }
 
+    /// Like [`Ring::read`], but stops before a run of joins, or passes the run at the cursor.
+    pub(crate) fn read_skipping_joins(&self, cursor: u64, max: usize) -> Read {
+        match self.joins.get(self.joins.partition_point(|run| *run.end() <= cursor)) {
+            Some(run) if *run.start() <= cursor + 1 => Read::Joins { to: *run.end() },
+            Some(run) => self.read(cursor, max.min(usize::try_from(run.start() - cursor - 1).unwrap_or(max))),
+            None => self.read(cursor, max),
+        }
+    }
+
     /// Drops the oldest entries until `bytes` bytes are freed or the ring is empty. Returns how much was freed.
     pub(crate) fn shed(&mut self, bytes: usize) -> usize {
         let mut freed = 0;
@@ -109,6 +128,7 @@ impl Ring {
         let oldest = self.entries.pop_front()?;
         self.bytes -= oldest.cost();
         self.after = Some(oldest.seq);
+        self.joins.pop_front_if(|run| *run.end() < oldest.seq);
         Some(oldest)
     }
 }
@@ -143,6 +163,22 @@ mod tests {
         assert_eq!(seqs(ring.read(13, 1)), [14]);
         assert_eq!(seqs(ring.read(15, 9)), [0; 0]);
         assert_eq!(seqs(ring.read(99, 9)), [0; 0], "a cursor from a fresher page waits for the feed to catch up");
+    }
+
+    #[test]
+    fn skipping_read_passes_only_joins() {
+        let mut ring = Ring::default();
+        ring.on_subscribed(0);
+        for (seq, kind) in (1..).zip(["message", "joined", "invited", "left", "message", "joined"]) {
+            ring.push(SharedEvent::new(&Event { seq, kind: kind.to_owned(), ..Event::default() }, None, None));
+        }
+        assert_eq!(seqs(ring.read_skipping_joins(0, 9)), [1]);
+        assert!(matches!(ring.read_skipping_joins(1, 9), Read::Joins { to: 3 }));
+        assert_eq!(seqs(ring.read_skipping_joins(3, 9)), [4, 5]);
+        ring.shed(usize::MAX);
+        assert!(matches!(ring.read_skipping_joins(1, 9), Read::Behind));
+        assert!(matches!(ring.read_skipping_joins(5, 9), Read::Joins { to: 6 }));
+        assert_eq!(seqs(ring.read_skipping_joins(6, 9)), [0; 0]);
     }
 
     #[test]

@@ -14,7 +14,7 @@ use tokio::time::Instant;
 
 use super::SharedEvent;
 use super::coalesce::Coalescer;
-use super::followers::Followers;
+use super::followers::{Followers, Joins};
 use super::people::People;
 use super::ring::{Pushed, Read, Ring};
 
@@ -46,6 +46,8 @@ pub(super) struct Room {
     pub(super) coalescer: Coalescer,
     /// The ring has changed since followers were last woken.
     has_updates: bool,
+    /// Some of those changes are not joins.
+    has_other_updates: bool,
     /// Presence is disabled if the room has more followers than this.
     presence_followers: usize,
     typed: HashMap<PersonId, Instant>,
@@ -63,6 +65,7 @@ impl Room {
             followers: Followers::new(),
             coalescer: Coalescer::default(),
             has_updates: false,
+            has_other_updates: false,
             presence_followers,
             typed: HashMap::new(),
             people: People::new(MAX_TRACKED_PEOPLE),
@@ -71,9 +74,9 @@ impl Room {
 
     /// Adds a follower and notifies it at once. Entries that arrived between its last page and now were announced only
     /// to the other followers.
-    pub(super) fn attach(&mut self, person: PersonId, inbox: Arc<Inbox>) {
+    pub(super) fn attach(&mut self, person: PersonId, inbox: Arc<Inbox>, joins: Joins) {
         inbox.push_room_update(self.id);
-        self.followers.add(person, inbox);
+        self.followers.add(person, inbox, joins);
     }
 
     /// Removes a follower. Returns whether the room has no followers left.
@@ -88,13 +91,16 @@ impl Room {
 
     /// Reads entries for a follower and re-arms its notification for later ones.
     pub(super) fn read(&mut self, session: u64, cursor: u64, max: usize) -> Read {
-        self.followers.wait(session);
-        self.ring.read(cursor, max)
+        match self.followers.wait(session) {
+            Joins::Delivered => self.ring.read(cursor, max),
+            Joins::Skipped => self.ring.read_skipping_joins(cursor, max),
+        }
     }
 
     /// Returns the followers that the caller must notify of changes made by [`Room::on_subscribed`] and [`Room::feed`].
     pub(super) fn take_woken(&mut self) -> Vec<Arc<Inbox>> {
-        if std::mem::take(&mut self.has_updates) { self.followers.take_waiting() } else { Vec::new() }
+        let only_joins = !std::mem::take(&mut self.has_other_updates);
+        if std::mem::take(&mut self.has_updates) { self.followers.take_waiting(only_joins) } else { Vec::new() }
     }
 
     /// Returns the position to subscribe from, or `None` if no subscription is due.
@@ -118,7 +124,7 @@ impl Room {
                 self.people.skip_to(after, changed);
             }
             self.ring.on_subscribed(after);
-            self.has_updates = true;
+            (self.has_updates, self.has_other_updates) = (true, true);
         }
         is_current
     }
@@ -141,8 +147,12 @@ impl Room {
                 // Cached entries may still hold the erased content, so drop them. Followers re-read them from storage.
                 self.ring.shed(usize::MAX);
             }
+            let is_join = entry.is_join;
             match self.ring.push(entry) {
-                Pushed::Added => self.has_updates = true,
+                Pushed::Added => {
+                    self.has_updates = true;
+                    self.has_other_updates |= !is_join;
+                }
                 Pushed::Duplicate => {}
                 Pushed::Hole => {
                     is_contiguous = false;
@@ -230,7 +240,7 @@ mod tests {
     fn subscribed_room() -> (Room, Arc<Inbox>) {
         let mut room = Room::new(RoomId::from_bytes([7; 16]), 9);
         let inbox = Arc::new(Inbox::new(1));
-        room.attach(BOB, inbox.clone());
+        room.attach(BOB, inbox.clone(), Joins::Delivered);
         room.feed = Feed::Requested(CONN, Instant::now());
         assert!(room.on_subscribed(CONN, 0, &mut Vec::new()));
         (room, inbox)
@@ -257,7 +267,7 @@ mod tests {
         let late = Arc::new(Inbox::new(2));
         assert!(matches!(room.read(2, 1, 9), Read::Entries { entries, more: false } if entries.is_empty()));
         assert!(room.feed(CONN, entries(2..=2), &mut Vec::new()));
-        room.attach(BOB, late.clone());
+        room.attach(BOB, late.clone(), Joins::Delivered);
         assert_eq!(late.take().updated_rooms, [room.id], "its only notification of 2");
         assert!(matches!(room.read(2, 1, 9), Read::Entries { entries, .. } if entries.len() == 1));
         assert!(room.feed(CONN, entries(3..=3), &mut Vec::new()));
@@ -305,7 +315,7 @@ mod tests {
     fn removed_member_neither_sends_nor_receives_typing() {
         let (mut room, _of_bob) = subscribed_room();
         let (ann, of_ann) = (PersonId::from_bytes([1; 16]), Arc::new(Inbox::new(2)));
-        room.attach(ann, of_ann);
+        room.attach(ann, of_ann, Joins::Delivered);
         room.people.record_member(BOB, 0);
         let removal = SharedEvent::new(&Event { seq: 1, ..Event::default() }, Some(ann), Some(BOB));
         let mut changed = Vec::new();

@@ -24,6 +24,8 @@ pub struct SharedEvent {
     pub(crate) target_seq: Option<u64>,
     /// Whether this entry erases the content of earlier entries.
     pub(super) erases: bool,
+    /// Whether this entry only adds a member.
+    pub(super) is_join: bool,
     proto: Bytes,
     json: OnceLock<Bytes>,
     /// The shared counter that includes this entry's bytes until the entry is dropped.
@@ -55,6 +57,7 @@ impl SharedEvent {
             ends,
             target_seq,
             erases,
+            is_join: [Kind::Joined, Kind::Invited].iter().any(|kind| kind.name() == event.kind),
             proto: hot::event(event).into(),
             json: OnceLock::new(),
             counted_by: None,

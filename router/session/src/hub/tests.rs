@@ -6,7 +6,7 @@ use bytes::Bytes;
 use hansard_domain::{Content, Kind};
 use hansard_proto::cluster::v1::{Entry, SubscribedAt};
 use hansard_proto::convert::bytes;
-use hansard_router_base::limits::{COALESCE_DELAY, CROWD_TYPISTS, PRESENCE_FOLLOWERS};
+use hansard_router_base::limits::{COALESCE_DELAY, CROWD_TYPISTS, PRESENCE_FOLLOWERS, RING_ENTRIES};
 use hansard_router_base::upstream::Start;
 
 use super::*;
@@ -37,7 +37,7 @@ fn room(number: u8) -> RoomId {
 fn hubs(rooms: u8) -> Hubs {
     let hubs = Hubs::new(BUDGET, PRESENCE_FOLLOWERS, 1);
     for number in 1..=rooms {
-        hubs.attach(room(number), PersonId::from_bytes([number; 16]), Arc::new(Inbox::new(1)));
+        hubs.attach(room(number), PersonId::from_bytes([number; 16]), Arc::new(Inbox::new(1)), Joins::Delivered);
     }
     hubs.subscribe_wanted(&OneNode, Instant::now());
     for number in 1..=rooms {
@@ -166,7 +166,7 @@ fn large_room_wakes_each_follower_once_and_limits_typing() {
     let person = |session: u64| PersonId::from_bytes(u128::from(session).to_be_bytes());
     let crowd: Vec<_> = (2..20_000).map(|session| Arc::new(Inbox::new(session))).collect();
     for inbox in &crowd {
-        hubs.attach(room(1), person(inbox.session), inbox.clone());
+        hubs.attach(room(1), person(inbox.session), inbox.clone(), Joins::Delivered);
         hubs.observe_member(room(1), person(inbox.session), 0);
         assert_eq!(inbox.take().updated_rooms, [room(1)]);
         hubs.read(room(1), inbox.session, 0, 9);
@@ -197,7 +197,7 @@ fn large_room_wakes_each_follower_once_and_limits_typing() {
 async fn delayed_followers_are_woken_by_the_deadline_or_by_a_removal() {
     let hubs = hubs(1);
     let crowd: Vec<_> = (2..1_002).map(|session| Arc::new(Inbox::new(session))).collect();
-    crowd.iter().for_each(|inbox| hubs.attach(room(1), PersonId::SYSTEM, inbox.clone()));
+    crowd.iter().for_each(|inbox| hubs.attach(room(1), PersonId::SYSTEM, inbox.clone(), Joins::Delivered));
     let count_woken = || {
         let woken: Vec<_> = crowd.iter().filter(|inbox| !inbox.take().updated_rooms.is_empty()).collect();
         for inbox in &woken {
@@ -229,4 +229,32 @@ async fn delayed_followers_are_woken_by_the_deadline_or_by_a_removal() {
         () = scenario => {}
     }
     assert!(lock(&hubs.deadlines).is_empty());
+}
+
+// Promise delivered-once.
+#[test]
+fn filling_a_room_costs_each_follower_one_gap() {
+    const MEMBERS: u64 = 3 * RING_ENTRIES as u64;
+    let (hubs, mut members) = (hubs(1), Vec::new());
+    for seq in 1..=MEMBERS {
+        let person = PersonId::from_bytes(u128::from(seq).to_be_bytes());
+        let entries = vec![Entry { seq, kind: Kind::Joined.number().into(), actor: bytes(person), ..Entry::default() }];
+        hubs.on_feed(CONN, room(1), RoomFeed { entries, ..RoomFeed::default() }, &OneNode);
+        let inbox = Arc::new(Inbox::new(seq + 1));
+        hubs.attach(room(1), person, inbox.clone(), Joins::Skipped);
+        inbox.take();
+        hubs.read(room(1), inbox.session, seq, 9);
+        members.push((inbox, seq));
+    }
+    assert!(members.iter().all(|(inbox, _)| inbox.take().updated_rooms.is_empty()), "joins wake nobody");
+    assert_eq!(read(&hubs, 1, MEMBERS - 2).unwrap().len(), 2, "other followers receive the joins");
+
+    feed_message(&hubs, 1, MEMBERS + 1);
+    hubs.flush_room(room(1), Instant::now() + COALESCE_DELAY);
+    for (inbox, cursor) in members {
+        assert_eq!(inbox.take().updated_rooms, [room(1)]);
+        let read = |cursor| hubs.read(room(1), inbox.session, cursor, 9);
+        assert!(cursor == MEMBERS || matches!(read(cursor), Read::Joins { to: MEMBERS }), "after seq {cursor}");
+        assert!(matches!(read(MEMBERS), Read::Entries { entries, more: false } if entries.len() == 1));
+    }
 }

@@ -18,7 +18,7 @@ use tonic::Code;
 
 use crate::codec::spelling::Spelling;
 use crate::codec::{Tag, UserPresence};
-use crate::hub::{People, Read, SharedEvent};
+use crate::hub::{Joins, People, Read, SharedEvent};
 
 /// An action that the connection performs on behalf of its session.
 #[derive(Debug)]
@@ -33,7 +33,7 @@ pub enum Effect {
     /// Read a page of history, and pass the result to `on_page`.
     Page(PageRequest),
     /// Attach the session to the room's hub.
-    Attach(RoomId),
+    Attach(RoomId, Joins),
     /// Detach the session from the room's hub.
     Detach(RoomId),
     /// Report to the hub that the user is a member at this seq, along with the members observed in the replayed

@@ -21,8 +21,8 @@ use hansard_domain::{GapReason, PersonId, RoomId, VisibleRanges};
 use hansard_proto::rpc::Status;
 use hansard_proto::status;
 use hansard_proto::v1::connect_response::Frame;
-use hansard_proto::v1::{Followed, Gap, Refusal, Unfollowed};
-use hansard_router_base::limits::{MAX_PAGES, PAGE_ENTRIES, PAGE_RETRY};
+use hansard_proto::v1::{self, Followed, Gap, Refusal, Unfollowed};
+use hansard_router_base::limits::{FIRST_PAGES_PER_PAGE, MAX_PAGES, PAGE_ENTRIES, PAGE_RETRY};
 use hansard_router_base::reason;
 use tokio::time::Instant;
 use tonic::Code;
@@ -30,7 +30,7 @@ use tonic::Code;
 use super::effect::{Effect, PageRequest, Rings, ends_membership};
 use super::page::{Item, Page};
 use super::room_map::RoomMap;
-use crate::hub::{People, Read};
+use crate::hub::{Joins, People, Read};
 
 /// The maximum number of live entries that one room delivers before the next room has its turn.
 const ENTRIES_PER_TURN: usize = 64;
@@ -58,6 +58,7 @@ struct Follow {
     generation: u64,
     cursor: u64,
     from_now: bool,
+    joins: Joins,
     /// The follow has been confirmed to the client.
     is_confirmed: bool,
     attached: bool,
@@ -72,8 +73,8 @@ struct Follow {
 pub struct Follows {
     rooms: RoomMap<Follow>,
     generation: u64,
-    /// Rooms with a page request in flight, possibly for a follow that has ended.
-    pages: Vec<RoomId>,
+    /// The page requests in flight, possibly for follows that have ended.
+    pages: Vec<PageRequest>,
     replays: VecDeque<RoomId>,
     live: VecDeque<RoomId>,
     waiting: BTreeSet<(Instant, RoomId)>,
@@ -91,7 +92,7 @@ impl Follows {
     }
 
     /// Starts a follow, replacing any existing one of the room. Returns false if the session has too many follows.
-    pub fn start(&mut self, room: RoomId, after: u64, from_now: bool, out: &mut Vec<Effect>) -> bool {
+    pub fn start(&mut self, room: RoomId, after: u64, from_now: bool, joins: Joins, out: &mut Vec<Effect>) -> bool {
         if self.rooms.get(room).is_none() && self.rooms.len() >= MAX_FOLLOWS {
             return false;
         }
@@ -101,6 +102,7 @@ impl Follows {
             generation: self.generation,
             cursor: after,
             from_now,
+            joins,
             is_confirmed: false,
             attached: false,
             sight: VisibleRanges::default(),
@@ -136,7 +138,7 @@ impl Follows {
     /// Handles the result of a request for a page of history: delivers it, retries later, or ends the follow.
     pub fn page(&mut self, request: PageRequest, response: Result<Page, Status>, now: Instant, out: &mut Vec<Effect>) {
         let room = request.room;
-        self.pages.retain(|paging| *paging != room);
+        self.pages.retain(|paging| paging.room != room);
         let Some(follow) = self.rooms.get_mut(room) else { return };
         if follow.generation != request.generation {
             // This page belongs to an earlier follow. The follow that replaced it may now request its own.
@@ -186,6 +188,13 @@ impl Follows {
                     self.live.push_back(room);
                 }
                 Read::Behind => self.set_step(room, Step::Replay),
+                Read::Joins { to } => {
+                    budget -= 1;
+                    let from_seq = std::mem::replace(&mut follow.cursor, to) + 1;
+                    let reason = v1::GapReason::Joins.into();
+                    send(out, Frame::Gap(Gap { room: room.to_string(), from_seq, to_seq: to, reason }));
+                    self.live.push_back(room);
+                }
                 Read::Entries { entries, more } => {
                     budget -= entries.len().min(budget);
                     let mut last = false;
@@ -209,17 +218,18 @@ impl Follows {
                 }
             }
         }
-        while budget > 0 && self.pages.len() < MAX_PAGES {
+        while budget > 0 && self.can_request_page() {
             let Some(room) = self.replays.pop_front() else { break };
             let Some(follow) = self.rooms.get_mut(room).filter(|follow| follow.step == Step::Replay) else { continue };
-            if self.pages.contains(&room) {
+            if self.pages.iter().any(|paging| paging.room == room) {
                 follow.step = Step::Held;
                 continue;
             }
-            self.pages.push(room);
             follow.step = Step::Paging;
             let (generation, after, from_now) = (follow.generation, follow.cursor, follow.from_now);
-            out.push(Effect::Page(PageRequest { room, generation, after, from_now, is_first: !follow.is_confirmed }));
+            let request = PageRequest { room, generation, after, from_now, is_first: !follow.is_confirmed };
+            self.pages.push(request);
+            out.push(Effect::Page(request));
         }
         if self.live.is_empty() && self.replays.is_empty() && self.pages.is_empty() {
             // Idle sessions hold no buffers.
@@ -228,7 +238,16 @@ impl Follows {
     }
 
     pub(super) fn can_pump(&self) -> bool {
-        !self.live.is_empty() || !self.replays.is_empty() && self.pages.len() < MAX_PAGES
+        !self.live.is_empty() || self.can_request_page()
+    }
+
+    /// Whether a follow needs a page, and the next one fits within [`MAX_PAGES`].
+    fn can_request_page(&self) -> bool {
+        let Some(next) = self.replays.front() else { return false };
+        let weight = |is_first| if is_first { 1 } else { FIRST_PAGES_PER_PAGE };
+        let in_flight: usize = self.pages.iter().map(|page| weight(page.is_first)).sum();
+        let is_first = self.rooms.get(*next).is_none_or(|follow| !follow.is_confirmed);
+        in_flight + weight(is_first) <= MAX_PAGES * FIRST_PAGES_PER_PAGE
     }
 
     /// Resumes the follows whose retry delay has elapsed.
@@ -261,7 +280,7 @@ impl Follows {
         let Some(follow) = self.rooms.get_mut(room) else { return };
         if !follow.attached {
             follow.attached = true;
-            out.push(Effect::Attach(room));
+            out.push(Effect::Attach(room, follow.joins));
         }
         let people = follow.people.take().map_or_else(no_people, |people| *people);
         // This must come after the attach: before it, the room may have no hub to record these users.

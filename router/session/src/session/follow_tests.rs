@@ -13,7 +13,9 @@ use crate::hub::{Read, SharedEvent};
 #[test]
 fn refollowing_a_room_keeps_one_history_request_in_flight() {
     let (mut session, now, _) = opened(vec![]);
-    let follow = |after_seq| RequestFrame::Follow(Follow { room: ROOM.to_string(), after_seq, from_now: false });
+    let follow = |after_seq| {
+        RequestFrame::Follow(Follow { room: ROOM.to_string(), after_seq, from_now: false, skip_joins: false })
+    };
     let unfollow = || RequestFrame::Unfollow(Unfollow { room: ROOM.to_string() });
     let mut requests = Vec::new();
     for after_seq in 0..100 {
@@ -120,7 +122,7 @@ fn answer(session: &mut Session, now: Instant, page: Page) -> Vec<Effect> {
 }
 
 fn is_hub_effect(effect: &Effect) -> bool {
-    matches!(effect, Effect::Attach(_) | Effect::Detach(_) | Effect::ObservedMembers(..))
+    matches!(effect, Effect::Attach(..) | Effect::Detach(_) | Effect::ObservedMembers(..))
 }
 
 struct OneEntry(Event);
@@ -207,7 +209,7 @@ fn member_is_attached_to_hub_once_replay_reaches_the_head() {
     let first = answer(&mut session, now, page_of(1..=2, 3, false));
     assert!(matches!(sent(&first)[0], Frame::Followed(_)) && !first.iter().any(is_hub_effect));
     let second = answer(&mut session, now, page_of(3..=3, 3, false));
-    let [Effect::Send(_), Effect::Attach(ROOM), Effect::ObservedMembers(ROOM, 3, people)] = &second[..] else {
+    let [Effect::Send(_), Effect::Attach(ROOM, _), Effect::ObservedMembers(ROOM, 3, people)] = &second[..] else {
         panic!("{second:?}")
     };
     assert_eq!(people.member_at(PersonId::from_bytes([5; 16])), Some(3));

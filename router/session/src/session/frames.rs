@@ -23,6 +23,7 @@ use tonic::Code;
 
 use super::{Effect, Open};
 use crate::codec::spelling::{self, Spelling};
+use crate::hub::Joins;
 
 pub(super) fn check_hello(hello: &Hello) -> Result<(), Status> {
     if hello.token.is_empty() {
@@ -71,7 +72,8 @@ impl Open {
             Ok(room) => room,
             Err(fault) => return refused("", &follow.room, fault.into(), out),
         };
-        if !self.follows.start(room, follow.after_seq, follow.from_now, out) {
+        let joins = if follow.skip_joins { Joins::Skipped } else { Joins::Delivered };
+        if !self.follows.start(room, follow.after_seq, follow.from_now, joins, out) {
             let text =
                 format!("a session can follow at most {MAX_FOLLOWS} rooms; unfollow some, or open another session");
             let limit = [("limit", MAX_FOLLOWS.to_string())];

@@ -206,7 +206,7 @@ impl Session {
             match fields::room(&room) {
                 Ok(room) => open.pending_follows.push(room, after_seq),
                 // This follow will be refused without reading a page, so it is not charged to the rate limit.
-                Err(_) => open.follow(v1::Follow { room, after_seq, from_now: false }, out),
+                Err(_) => open.follow(v1::Follow { room, after_seq, from_now: false, skip_joins: false }, out),
             }
         }
         open.resume(&mut self.bucket, now, out);
@@ -374,7 +374,7 @@ impl Open {
             else {
                 break;
             };
-            self.follow(v1::Follow { room: room.to_string(), after_seq, from_now: false }, out);
+            self.follow(v1::Follow { room: room.to_string(), after_seq, from_now: false, skip_joins: false }, out);
         }
     }
 }

@@ -63,7 +63,8 @@ fn hello_cursors_start_as_the_rate_limit_allows() {
     let unfollow = RequestFrame::Unfollow(Unfollow { room: room(20).to_string() });
     let effects = handle_frame(&mut session, now + Duration::from_millis(20), unfollow);
     assert!(matches!(sent(&effects)[..], [Frame::Unfollowed(_)]), "{effects:?}");
-    let follow = RequestFrame::Follow(Follow { room: room(19).to_string(), after_seq: 7, from_now: false });
+    let follow =
+        RequestFrame::Follow(Follow { room: room(19).to_string(), after_seq: 7, from_now: false, skip_joins: false });
     assert!(handle_frame(&mut session, now + Duration::from_millis(200), follow).is_empty());
 
     let mut at = now + Duration::from_millis(200);

@@ -15,7 +15,7 @@ use tonic::Code;
 use super::effect::{Effect, PageRequest, Rings};
 use super::follow::Follows;
 use super::page::{Item, Page};
-use crate::hub::{Read, Ring, SharedEvent};
+use crate::hub::{Joins, Read, Ring, SharedEvent};
 
 const ROOM: RoomId = RoomId::from_bytes([7; 16]);
 const ME: PersonId = PersonId::from_bytes([1; 16]);
@@ -102,7 +102,7 @@ impl World {
             following: true,
             attached: false,
         };
-        world.follows.start(ROOM, after, false, &mut Vec::new());
+        world.follows.start(ROOM, after, false, Joins::Delivered, &mut Vec::new());
         world
     }
 
@@ -143,7 +143,7 @@ impl World {
             Step::Page(_) | Step::Fail => {}
             Step::Refollow if self.following => {
                 let after = self.delivered.last().map_or(self.after, |(seq, _)| *seq);
-                assert!(self.follows.start(ROOM, after, false, &mut out));
+                assert!(self.follows.start(ROOM, after, false, Joins::Delivered, &mut out));
             }
             Step::Refollow => {}
             Step::Pump(budget) => {
@@ -216,7 +216,7 @@ impl World {
                     Frame::Followed(_) => {}
                     other => panic!("{other:?}"),
                 },
-                Effect::Attach(_) => {
+                Effect::Attach(..) => {
                     assert!(self.member, "a former member is not attached");
                     self.attached = true;
                     self.notify();

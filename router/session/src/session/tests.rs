@@ -7,7 +7,7 @@ use hansard_proto::status::{code_of, has_reason, reason_of, retry_after};
 use hansard_proto::v1::connect_request::Frame as RequestFrame;
 use hansard_proto::v1::connect_response::Frame;
 use hansard_proto::v1::{Call, ConnectRequest, Cursor, Follow, Hello, Ping, Send, SetReadMark, Unfollow};
-use hansard_router_base::limits::{MAX_CALLS, MAX_PAGES, MAX_SENDS};
+use hansard_router_base::limits::{FIRST_PAGES_PER_PAGE, MAX_CALLS, MAX_PAGES, MAX_SENDS};
 use hansard_router_base::pace::MessageRates;
 use hansard_router_base::principal::Principal;
 use tokio::time::Instant;
@@ -250,7 +250,7 @@ fn follows_over_limit_are_refused_without_ending_session() {
     }
     let mut out = Vec::new();
     session.pump(1_000, &NoRings, &mut out);
-    assert_eq!(out.len(), MAX_PAGES, "concurrent page requests are limited");
+    assert_eq!(out.len(), MAX_PAGES * FIRST_PAGES_PER_PAGE, "concurrent page requests are limited");
     assert!(!session.is_over());
     handle_frame(&mut session, now, RequestFrame::Unfollow(Unfollow { room: RoomId::default().to_string() }));
     assert!(handle_frame(&mut session, now, follow(10_001)).is_empty());

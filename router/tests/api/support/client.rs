@@ -194,7 +194,13 @@ impl Client {
     }
 
     pub(crate) async fn follow(&mut self, room: &str, after_seq: u64) -> Followed {
-        self.send_frame(RequestFrame::Follow(Follow { room: room.into(), after_seq, from_now: false })).await;
+        self.send_frame(RequestFrame::Follow(Follow {
+            room: room.into(),
+            after_seq,
+            from_now: false,
+            skip_joins: false,
+        }))
+        .await;
         self.wait(|frame| match frame {
             Frame::Followed(followed) => Some(followed),
             Frame::Refusal(refusal) => panic!("{refusal:?}"),

@@ -76,7 +76,7 @@ pub(crate) async fn stranger_in_a_room(target: &Target<'_>) -> u64 {
 /// A subscriber that repeatedly follows a room from its start, and reads nothing.
 pub(crate) async fn never_reading_subscriber(target: &Target<'_>) -> u64 {
     let reader = Person::connect(target.cluster, Over::WebSocketProto, 0, "bob").await;
-    let follow = Follow { room: target.room.clone(), after_seq: 0, from_now: false };
+    let follow = Follow { room: target.room.clone(), after_seq: 0, from_now: false, skip_joins: false };
     let mut attempts = 0;
     while attempts < 200 {
         let sent = tokio::time::timeout(Duration::from_secs(1), reader.conn.send(Up::Follow(follow.clone()))).await;

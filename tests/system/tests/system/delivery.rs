@@ -2,11 +2,13 @@
 
 use std::{sync::Arc, time::Duration};
 
-use hansard_proto::v1::Visibility;
+use hansard_proto::v1::{
+    Follow, Gap, GapReason, Visibility, connect_request::Frame as Up, connect_response::Frame as Down,
+};
 
 use crate::{
     both,
-    harness::{Over, Person, shared},
+    harness::{Cluster, Item, Over, Person, metric, shared},
 };
 
 both! {
@@ -21,6 +23,8 @@ both! {
     slow_reader_delays_no_other_client_and_misses_nothing,
     // Promise one-order: A session's pipelined sends are stored in order, unless the leader changes.
     pipelined_sends_keep_their_order,
+    // Promise delivered-once: A follow that skips joins gets one gap for them, and every other event.
+    skipped_joins_become_one_gap_before_the_next_message,
 }
 
 async fn a_message_reaches_members_on_the_other_router(over: Over) {
@@ -116,4 +120,41 @@ async fn pipelined_sends_keep_their_order(over: Over) {
     alice.follow(&room, 1).await;
     let texts = alice.events(&room, 2, MESSAGES as u64 + 1).await.into_iter().map(|event| event.text);
     assert!(texts.eq((0..MESSAGES).map(|n| n.to_string())), "sent without waiting, stored in that order");
+}
+
+async fn skipped_joins_become_one_gap_before_the_next_message(over: Over) {
+    let cluster = shared();
+    let mut alice = Person::connect(cluster, over, 0, "alice").await;
+    let room = alice.create_room("all hands", Visibility::Public).await.id;
+    let follow = Follow { room: room.clone(), after_seq: 1, from_now: false, skip_joins: true };
+    alice.conn.send(Up::Follow(follow)).await;
+    alice.frame(|frame| matches!(frame, Down::Followed(_)).then_some(())).await;
+    alice.say(&room, "before").await;
+    alice.events(&room, 2, 2).await;
+
+    for name in ["bob", "carol", "dave"] {
+        Person::connect(cluster, over, 1, name).await.join(&room).await;
+    }
+    alice.say(&room, "after").await;
+    let joins = Gap { room: room.clone(), from_seq: 3, to_seq: 5, reason: GapReason::Joins.into() };
+    assert_eq!(alice.next_item(&room).await, Item::Gap(joins));
+    assert_eq!(alice.events(&room, 6, 6).await[0].text, "after");
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn resuming_many_rooms_takes_few_calls_to_nodes() {
+    const ROOMS: usize = 30;
+    let cluster = Cluster::start(&["--nodes", "1", "--routers", "1", "--shards", "4"]);
+    let (mut alice, mut rooms) = (Person::connect(&cluster, Over::Grpc, 0, "alice").await, Vec::new());
+    for number in 0..ROOMS {
+        rooms.push(alice.create_room(&format!("room {number}"), Visibility::Private).await.id);
+    }
+    let calls = || metric(&cluster.ready.nodes[0].metrics, "hansard_node_calls_total");
+    let (before, cursors): (u64, Vec<_>) = (calls(), rooms.iter().map(|room| (room.as_str(), 0)).collect());
+    let mut resumed = Person::resume(&cluster, Over::Grpc, 0, "alice", &cursors).await;
+    for room in &rooms {
+        resumed.events(room, 1, 1).await;
+    }
+    let made = calls() - before;
+    assert!((1..ROOMS as u64 / 2).contains(&made), "{made} calls");
 }

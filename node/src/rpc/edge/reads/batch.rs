@@ -9,7 +9,7 @@ use bytes::Bytes;
 use futures_util::{FutureExt, StreamExt, future::BoxFuture, stream};
 use hansard_domain::limits::MAX_SHARDS;
 use hansard_proto::{
-    cluster::v1::{self as wire, node_call::Call},
+    cluster::v1 as wire,
     lists::{self, List},
     methods::Unary,
     rpc::Status,
@@ -28,9 +28,8 @@ use super::{
 };
 use crate::{
     error::invalid,
-    rpc::{replicas, reply},
-    shard::{Replica, ShardHandle},
-    state::Node,
+    rpc::{edge::confirmation::Confirmed, reply},
+    shard::ShardHandle,
 };
 
 /// The number of row reads that a batch may make in addition to one per handler call. The limit stops a long scan past
@@ -40,24 +39,8 @@ const EXTRA_READS: usize = 8;
 /// The number of shards that are read concurrently for a request that is not a paged list.
 const CONCURRENT_SHARDS: usize = 16;
 
-/// For each shard of a paged list, its handle if a quorum has confirmed this node's leadership since the call arrived.
-pub(crate) struct Confirmed(Vec<Option<ShardHandle>>);
-
 fn call_for(target: &wire::ShardRequest) -> wire::NodeCall {
     wire::NodeCall { shard: target.shard.clone(), epoch: target.epoch, ..wire::NodeCall::default() }
-}
-
-/// Confirms this node's leadership of a paged list's shards. Does nothing for other calls.
-pub(crate) async fn confirm(node: &Node, call: &wire::NodeCall) -> Confirmed {
-    let Some(Call::ReadShards(batch @ wire::ReadShards { limit: 1.., .. })) = &call.call else {
-        return Confirmed(Vec::new());
-    };
-    let view = node.member.view();
-    let addressed = |target| replicas::addressed_shard(node, view.as_ref()?, &call_for(target)).ok();
-    let shards: Vec<Option<ShardHandle>> = batch.shards.iter().take(MAX_SHARDS).map(addressed).collect();
-    let hosted: Vec<&Replica> = shards.iter().flatten().map(|shard| -> &Replica { shard }).collect();
-    let mut results = Box::pin(Replica::read_indexes(&hosted)).await.into_iter();
-    Confirmed(shards.into_iter().map(|shard| shard.filter(|_| matches!(results.next(), Some(Ok(()))))).collect())
 }
 
 /// Handles a batched read, and returns each shard's public response.
@@ -143,9 +126,9 @@ with_methods!(dispatch_lists);
 async fn read_list<M: Read + List>(
     cx: &ReadContext<'_>,
     batch: &wire::ReadShards,
-    Confirmed(confirmed): Confirmed,
+    confirmed: Confirmed,
 ) -> Result<Vec<Option<Bytes>>, Status> {
-    let is_confirmed: Vec<bool> = confirmed.iter().map(Option::is_some).collect();
+    let is_confirmed: Vec<bool> = confirmed.iter().map(Result::is_ok).collect();
     let view = cx.node.member.view().ok_or_else(|| reply::not_leader(None))?;
     let (mut shards, mut requests, mut confirmed) = (Vec::<ShardHandle>::new(), Vec::<M>::new(), confirmed.into_iter());
     // Each run of shards shares the request of its first shard.

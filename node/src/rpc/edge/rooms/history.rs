@@ -8,11 +8,19 @@ use hansard_domain::{
     limits::{MAX_PAGE_BYTES, MAX_STALENESS_MS},
     read::{self, HistoryRequest},
 };
-use hansard_proto::{cluster::v1 as wire, convert::id_of_bytes, rpc::Status};
+use hansard_proto::{
+    cluster::v1 as wire,
+    convert::id_of_bytes,
+    rpc::Status,
+    status,
+    weight::{BATCHED_HISTORIES_KIB, MAX_BATCHED_HISTORIES},
+};
 use hansard_storage::{ShardRows, StoreError};
+use prost::Message;
 
 use crate::{
-    rpc::{caller::Principal, follower_reads, params::limit, replicas, views},
+    error::invalid,
+    rpc::{caller::Principal, edge::confirmation::Confirmed, follower_reads, params::limit, replicas, reply, views},
     shard::ShardHandle,
     state::Node,
 };
@@ -22,14 +30,52 @@ pub(crate) async fn read(
     shard: &ShardHandle,
     principal: Principal,
     params: &wire::ReadHistory,
+    mut confirmed: Confirmed,
 ) -> Result<wire::HistoryPage, Status> {
-    let max_staleness = Duration::from_millis(params.max_staleness_ms.min(MAX_STALENESS_MS).into());
     let query = query(shard, principal, params)?;
-    let (page, age) = match max_staleness.is_zero() {
-        true => (replicas::read(shard, query).await?, Duration::ZERO),
-        false => Box::pin(follower_reads::read(node, shard, max_staleness, query)).await?,
+    let (page, age) = match confirmed.pop() {
+        Some(leader) => {
+            let page = leader?.read_applied(query).await.map_err(reply::reading)?;
+            (page.map_err(status::from_refusal)?, Duration::ZERO)
+        }
+        None => {
+            let max_staleness = Duration::from_millis(params.max_staleness_ms.min(MAX_STALENESS_MS).into());
+            Box::pin(follower_reads::read(node, shard, max_staleness, query)).await?
+        }
     };
     Ok(page_to_wire(page, age))
+}
+
+/// Reads a page from each room, in one job on a reader thread. A read that fails gets no page: the router repeats it as
+/// a separate call, which returns and records the error.
+pub(crate) async fn read_batch(
+    principal: Principal,
+    batch: &wire::ReadHistories,
+    confirmed: Confirmed,
+) -> Result<wire::HistoryPages, Status> {
+    if batch.reads.len() > MAX_BATCHED_HISTORIES {
+        return Err(invalid("the call has too many rooms"));
+    }
+    let Some(any_shard) = confirmed.iter().flatten().next().cloned() else {
+        return Ok(wire::HistoryPages { results: vec![wire::HistoryResult::default(); batch.reads.len()] });
+    };
+    let prepare = |(request, shard): (&wire::ShardHistory, Result<ShardHandle, Status>)| {
+        let shard = shard.ok()?;
+        Some((shard.rows(), query(&shard, principal, request.read.as_ref()?).ok()?))
+    };
+    let reads: Vec<_> = batch.reads.iter().zip(confirmed).map(prepare).collect();
+    let job = move |_: &ShardRows| {
+        let (mut results, mut bytes) = (Vec::with_capacity(reads.len()), 0);
+        for read in reads {
+            let read = read.filter(|_| bytes < BATCHED_HISTORIES_KIB as usize * 1_024);
+            let page = read.and_then(|(rows, query)| query(&rows).ok()?.ok());
+            let result = wire::HistoryResult { page: page.map(|page| page_to_wire(page, Duration::ZERO)) };
+            bytes += result.encoded_len();
+            results.push(result);
+        }
+        Ok(wire::HistoryPages { results })
+    };
+    any_shard.read_applied(job).await.map_err(reply::reading)
 }
 
 /// Returns a closure that reads a history page. The closure checks the policy itself, so any replica can run it.

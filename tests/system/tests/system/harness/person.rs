@@ -165,7 +165,9 @@ impl Person {
     }
 
     pub async fn follow(&mut self, room: &str, after_seq: u64) {
-        self.conn.send(Up::Follow(Follow { room: room.to_owned(), after_seq, from_now: false })).await;
+        self.conn
+            .send(Up::Follow(Follow { room: room.to_owned(), after_seq, from_now: false, skip_joins: false }))
+            .await;
     }
 
     pub async fn next_item(&mut self, room: &str) -> Item {
