@@ -61,7 +61,7 @@ const ASKED = 'acknowledgement_asked';
 /** Event kinds that are shown in the read confirmation card of their message. */
 const ACKNOWLEDGEMENTS = new Set([ASKED, 'acknowledged', 'acknowledgement_reminded']);
 /** Gaps that get no row, such as the withheld edit of a message that the user may not see. */
-const HIDDEN_GAPS = new Set(['GAP_REASON_WITHHELD', 'GAP_REASON_UNSPECIFIED', undefined]);
+const HIDDEN_GAPS = new Set(['GAP_REASON_WITHHELD', 'GAP_REASON_JOINS', 'GAP_REASON_UNSPECIFIED', undefined]);
 /**
  * The maximum number of joins and invitations per row. The list loads pages until it has enough rows, so merging
  * without a limit could make it load thousands of joins.

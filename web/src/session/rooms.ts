@@ -16,8 +16,10 @@ import { PERMISSION_DENIED, Refused } from './fault.ts';
 /** If a page is more than this many events behind, it reloads the history instead of receiving them all. */
 const MAX_MISSED = 500;
 const PAGE = 1000;
-/** An import's changes to a room within this time cause one reload. */
-const IMPORT_RELOAD_MS = 1000;
+/** A room's imported events within this time cause one reload. So do the joins of a large room. */
+const BULK_RELOAD_MS = 1000;
+/** A room with more members is followed without its joins, which would otherwise cost the square of its size. */
+const LARGE_ROOM_MEMBERS = 500;
 /** A conversation with at most this many entries may have just been opened, by a user or a bot that wrote at once. */
 const NEW_CONVERSATION_ENTRIES = 20;
 /** The most cached room versions that fit into one SyncRooms request. The server returns any other rooms in full. */
@@ -84,6 +86,8 @@ export class Rooms {
   private readonly appliedRead = new Map<string, number>();
   /** The server supports SyncRooms, and pushes changes. */
   canSync = false;
+  /** The server accepts `skipJoins`. */
+  canSkipJoins = false;
   /** Pushes do not keep the list current: the server is too old, something failed, or a room is unreachable. */
   isStale = false;
   /** The `listVersions` of all rooms at the last sync. Absent if that sync was incomplete, or is still running. */
@@ -285,7 +289,12 @@ export class Rooms {
       known.cursor = head;
       this.on.settled(id, head);
     }
-    known.followed = this.send({ follow: { room: id, afterSeq: String(known.cursor) } });
+    known.followed = this.followFromCursor(known);
+  }
+
+  private followFromCursor({ room, cursor }: TrackedRoom): boolean {
+    const skipJoins = this.canSkipJoins && room.members > LARGE_ROOM_MEMBERS;
+    return this.send({ follow: { room: room.id, afterSeq: String(cursor), ...(skipJoins && { skipJoins }) } });
   }
 
   /** Called when a page has loaded the history up to `after`, and needs all later events. */
@@ -293,7 +302,7 @@ export class Rooms {
     const known = this.known.get(id);
     if (!known || after >= known.cursor || known.room.asOf) return;
     known.cursor = after;
-    known.followed = this.send({ follow: { room: id, afterSeq: String(after) } });
+    known.followed = this.followFromCursor(known);
   }
 
   private remove(id: string): void {
@@ -348,6 +357,8 @@ export class Rooms {
     });
     // Imported history changes no count, and its joins come in hundreds.
     if (event.imported) return MESSAGE_KINDS.has(event.kind ?? '') ? undefined : this.reloadSoon(known);
+    if (known.room.members > LARGE_ROOM_MEMBERS && (event.kind === 'joined' || event.kind === 'invited'))
+      return this.reloadSoon(known);
     // Only the server knows the members of a group or thread, and whether a deleted message was counted.
     const isUnclear =
       event.kind === 'redaction' || event.kind === 'edit' || event.mentionGroups?.length || event.goneSeqs?.length;
@@ -371,7 +382,7 @@ export class Rooms {
     if (seq === known.cursor + 1) return true;
     if (seq > known.cursor) {
       console.error(`room ${known.room.id}: ${seq} came after ${known.cursor}`);
-      this.send({ follow: { room: known.room.id, afterSeq: String(known.cursor) } });
+      this.followFromCursor(known);
     }
     return false;
   }
@@ -385,7 +396,7 @@ export class Rooms {
     known.reloadTimer ??= setTimeout(() => {
       known.reloadTimer = undefined;
       if (this.known.has(known.room.id)) void this.reload(known.room.id);
-    }, IMPORT_RELOAD_MS);
+    }, BULK_RELOAD_MS);
   }
 
   private async reload(id: string): Promise<void> {

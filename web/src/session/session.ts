@@ -27,6 +27,8 @@ const RETRY_MS = 15_000;
 const RELOAD_SPREAD_MS = 10_000;
 /** The first feature level with SyncRooms. */
 const SYNC_LEVEL = 4;
+/** The first feature level at which a follow can skip joins. */
+const SKIP_JOINS_LEVEL = 5;
 /** Disconnections shorter than this are not shown as offline. */
 const OFFLINE_DELAY_MS = 1500;
 const BATCH_MS = 12;
@@ -401,6 +403,7 @@ export class Session {
     if (featureLevel !== this.level) this.broadcast({ level: featureLevel });
     this.level = featureLevel;
     this.rooms.canSync = featureLevel >= SYNC_LEVEL;
+    this.rooms.canSkipJoins = featureLevel >= SKIP_JOINS_LEVEL;
   }
 
   private onFrame(frame: ConnectResponseJson): void {

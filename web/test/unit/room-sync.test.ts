@@ -19,7 +19,7 @@ async function synced() {
   const on = { changed: ignore, gone: ignore, received: ignore, reset: ignore, settled: ignore, erased: ignore };
   const rooms = new Rooms(
     calls,
-    ({ follow }) => follows.push(follow?.afterSeq) > 0,
+    ({ follow }) => follows.push(follow?.skipJoins ? `${follow.afterSeq} without joins` : follow?.afterSeq) > 0,
     () => false,
     on,
   );
@@ -122,4 +122,19 @@ test('a direct message that the policy has ended stays listed without retries', 
   await respond({ room: { id: 'r', peer: 'bob', closed: true } });
   rooms.onFrame(ended);
   assert.deepEqual([rooms.get('r')?.closed, rooms.isStale, pending], [true, false, []]);
+});
+
+test('a large room is followed without its joins, if the server can skip them', async () => {
+  const { rooms, follows, respond } = await synced();
+  for (const [members, canSkipJoins] of [
+    [500, true],
+    [501, false],
+    [501, true],
+  ] as const) {
+    rooms.canSkipJoins = canSkipJoins;
+    rooms.pause();
+    void rooms.refresh();
+    await respond({ rooms: [{ ...SYNCED, room: { ...ROOM, members } }] });
+  }
+  assert.deepEqual(follows, ['3', '3', '3', '3 without joins']);
 });
