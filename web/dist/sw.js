@@ -1,6 +1,6 @@
-const CACHE = 'hansard-' + "2e5f71d1b5ad";
-const FILES = ["/","/icon.svg","/assets/common-CvVv0PlL.js","/assets/common-DsWPJaiX.js","/assets/files-Dcnxes4K.js","/assets/index-Ri6sY5sZ.js","/assets/opening-Cg9Dy3Em.css","/assets/worker-CF75vj4m.js"];
-const WORDS = {"de":["/assets/words-de-Db2_pTg6.js"],"en":["/assets/words-en-D_Y6eXGU.js"]};
+const CACHE = 'hansard-' + "c4f706f11938";
+const FILES = ["/","/icon.svg","/assets/common-DAKb8pvX.js","/assets/common-DWJEjEsf.js","/assets/files-B9QJqvPd.js","/assets/index-vEIYMeG5.js","/assets/opening-CM2DRQ7y.css","/assets/worker-BbkaXgUu.js"];
+const WORDS = {"de":["/assets/words-de-DamlZ8KD.js"],"en":["/assets/words-en-jCcXejYh.js"]};
 const PRECACHED = [...FILES, ...(WORDS[location.search.slice(1)] ?? Object.values(WORDS).flat())];
 const TIMEOUT_MS = 4000;
 const ANY = { ignoreVary: true };

@@ -1,4 +1,5 @@
 // Assigns rooms to sidebar sections and computes their unread counts.
+import type { RoomNotifyJson } from '../gen/hansard/v1/room_pb.ts';
 import { isDm, isNewTo, isUnlisted, type Room } from '../shared/messages.ts';
 
 /** The number of recent DMs that are listed in addition to unread DMs. The limit keeps the rooms below them visible. */
@@ -28,30 +29,38 @@ export const shortId = (room: string): string => room.slice(-10);
 /** Returns the number of unread mentions of the user, plus unread replies in the user's threads. */
 export const inboxCount = ({ mentions, replies = [] }: Room): number => mentions + replies.length;
 
+/** Returns a room's notification setting. The default is all messages in DMs, and only mentions in other rooms. */
+export function notifyOf(room: Room | undefined): RoomNotifyJson {
+  const { notify = 'ROOM_NOTIFY_UNSPECIFIED' } = room ?? {};
+  if (notify !== 'ROOM_NOTIFY_UNSPECIFIED') return notify;
+  return room && isDm(room) ? 'ROOM_NOTIFY_ALL' : 'ROOM_NOTIFY_MENTIONS';
+}
+
+export const isMuted = ({ notify }: Room): boolean => notify === 'ROOM_NOTIFY_NOTHING';
+
 /**
  * Returns the number on a room's badge. Thread replies count in the inbox instead, except in DMs, where every message
- * is addressed to the user.
+ * is addressed to the user. A muted room counts only what is also in the inbox.
  */
 export function unreadCount(room: Room): number {
   const { unread, inThreads = 0, replies = [], mentions, archived } = room;
   if (archived) return 0;
+  if (isMuted(room)) return isDm(room) ? inboxCount(room) : mentions;
   return isDm(room) ? Math.max(unread, replies.length) : Math.max(unread - inThreads, mentions);
 }
 
-/** Returns the number of a room's unread messages, including the replies in the user's threads. */
-export const unreadWithReplies = (room: Room): number =>
-  unreadCount(room) + (isDm(room) || room.archived ? 0 : (room.replies?.length ?? 0));
+/** Returns the number of unread messages that are addressed to the user: DMs, mentions and replies in their threads. */
+export const addressedCount = (room: Room): number =>
+  isDm(room) || room.archived ? unreadCount(room) : inboxCount(room);
 
 export const needsAttention = (room: Room): boolean => (isDm(room) ? unreadCount(room) : room.mentions) > 0;
 
-/** Whether the sidebar highlights the room: it has unread messages, is marked as unread, or is new to the user. */
-export const isHighlighted = (room: Room): boolean => unreadCount(room) > 0 || Boolean(room.marked) || isNewTo(room);
+/** Whether the sidebar highlights the room: it has a count, is marked as unread, or is new to the user. */
+export const isHighlighted = (room: Room): boolean =>
+  unreadCount(room) > 0 || Boolean(room.marked) || (isNewTo(room) && !isMuted(room));
 
-/** Whether the room belongs in the unread section. A muted room needs an unread mark, or a count from the inbox. */
-export const belongsInUnread = (room: Room): boolean =>
-  room.notify === 'ROOM_NOTIFY_NOTHING'
-    ? Boolean(room.marked || (isDm(room) ? inboxCount(room) : room.mentions))
-    : isHighlighted(room);
+/** Whether there is anything to mark as read, even if the room is muted. */
+export const hasUnread = (room: Room): boolean => isHighlighted({ ...room, notify: 'ROOM_NOTIFY_ALL' });
 
 export const defaultSection = (room: Room): string => (isDm(room) ? 'direct' : 'rooms');
 
@@ -98,7 +107,7 @@ export interface ListedSection {
  */
 export function arrange(all: readonly Room[], layout: Layout, { openRoom, wasUnread, allDms }: View): ListedSection[] {
   const placeOf = (room: Room): string =>
-    layout.unreadFirst && (room.id === openRoom ? wasUnread : belongsInUnread(room))
+    layout.unreadFirst && (room.id === openRoom ? wasUnread : isHighlighted(room))
       ? 'unread-rooms'
       : sectionOf(room, layout);
   const placed = all

@@ -2,7 +2,7 @@
 import { WifiOff } from 'lucide';
 import type { VNode } from 'preact';
 import { useEffect } from 'preact/hooks';
-import { unreadWithReplies } from '../model/sidebar.ts';
+import { addressedCount } from '../model/sidebar.ts';
 import { isUnlisted } from '../shared/messages.ts';
 import { blockedPerson } from './blocked.ts';
 import { CallOverlays, callSettings } from './calls/lazy.ts';
@@ -186,7 +186,7 @@ function Offline(): VNode {
 function Title(): null {
   const [page, id = ''] = route();
   const room = page === 'rooms' ? roomOf(id).value : undefined;
-  const unread = sumOverRooms(unreadWithReplies);
+  const unread = sumOverRooms(addressedCount);
   const company = branding.value.company || 'Hansard';
   const title = room ? `${titleOf(room)} · ${company}` : company;
   useEffect(() => {

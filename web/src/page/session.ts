@@ -1,16 +1,16 @@
 // The page's side of the session: turns the worker's updates into signals, and sends the user's actions to the worker.
 import { batch, computed, effect, type ReadonlySignal, type Signal, signal } from '@preact/signals';
 import type { PersonJson } from '../gen/hansard/v1/person_pb.ts';
-import { belongsInUnread, inboxCount, isHighlighted, needsAttention } from '../model/sidebar.ts';
+import { inboxCount, isHighlighted, needsAttention } from '../model/sidebar.ts';
 import type { Fault } from '../session/fault.ts';
 import { CONFIRM, Refused } from '../session/fault.ts';
 import { generateId } from '../shared/id.ts';
 import type {
   EventJson,
-  GapJson,
   LinkState,
   Presence,
   Room,
+  RoomUpdate,
   SentFile,
   ToPage,
   ToWorker,
@@ -20,12 +20,14 @@ import type {
 import { isUnlisted } from '../shared/messages.ts';
 import type { ProvisionalMark } from '../shared/provisional.ts';
 import { addUnsent, readPeople as readCachedPeople, savePeople } from '../shared/store.ts';
-import { SLOW_POLL_MS, whileActive } from './activity.ts';
+import { isIdle, SLOW_POLL_MS, updateIdle, whileActive } from './activity.ts';
 import { createProfiles } from './profiles.ts';
 import { route } from './route.ts';
 import { sessionWorker } from './trusted.ts';
 
 const TYPING_MS = 6000;
+/** The first feature level at which routers report changes of profiles. */
+const PROFILE_CHANGES_LEVEL = 4;
 
 export const link = signal<LinkState>('connecting');
 export const signInFault = signal<Fault | undefined>(undefined);
@@ -119,7 +121,7 @@ function onTyping(room: string, person: string): void {
 export interface Watcher {
   /** The last seq that the watcher has received. */
   readonly lastSeq: number;
-  onEvents(items: { event?: EventJson; gap?: GapJson }[]): void;
+  onEvents(items: RoomUpdate[]): void;
   reset(): void;
 }
 const watchers = new Map<string, Set<Watcher>>();
@@ -175,6 +177,7 @@ function connect(): Port {
 
 setInterval(() => {
   if (missedHeartbeats++ >= MAX_MISSED_HEARTBEATS) replaceWorker();
+  updateIdle();
   worker.post({ do: 'alive' });
 }, HEARTBEAT_MS);
 
@@ -251,6 +254,7 @@ function applyUpdate(update: Update): void {
     if (update.taken) storing.value = storing.value.filter(({ id }) => !update.taken?.includes(id));
     for (const [person, presence] of update.presence ?? []) {
       presenceOf(person).value = presence;
+      if (level.peek() >= PROFILE_CHANGES_LEVEL) continue;
       // An out-of-office note is part of the profile. Merely connecting or disconnecting does not change it.
       const before = peekPerson(person)?.absence?.availability;
       if (/BUSY|AWAY/.test(presence.availability + before) && presence.availability !== 'AVAILABILITY_OFFLINE')
@@ -285,7 +289,6 @@ const listingOf = (room: Room): string =>
     room.closed,
     isHighlighted(room),
     needsAttention(room),
-    belongsInUnread(room),
     isUnlisted(room),
   ].join();
 
@@ -450,7 +453,7 @@ setTimeout(async () => {
 function reportVisibility(): void {
   const [page, room = ''] = route();
   const sees = page === 'rooms' && !document.hidden && document.hasFocus() ? room : '';
-  worker.post({ do: 'look', visible: !document.hidden, sees });
+  worker.post({ do: 'look', visible: !document.hidden, sees, idle: isIdle.value });
 }
 effect(reportVisibility);
 for (const change of ['visibilitychange', 'focus', 'blur']) addEventListener(change, reportVisibility);

@@ -12,6 +12,7 @@ import { originalTime } from '../model/imported.ts';
 import type { EventJson, GapJson, Room } from '../shared/messages.ts';
 import type { Calls } from './calls.ts';
 import { PERMISSION_DENIED, Refused } from './fault.ts';
+import { type Missed, missedMessages } from './missed.ts';
 
 /** If a page is more than this many events behind, it reloads the history instead of receiving them all. */
 const MAX_MISSED = 500;
@@ -49,6 +50,8 @@ interface TrackedRoom {
   /** The last seq that was delivered. The follow resumes from here. */
   cursor: number;
   followed: boolean;
+  /** The membership has ended, so the counts and the read mark do not apply to a later one. */
+  hasLeft?: boolean;
   reloadTimer?: ReturnType<typeof setTimeout> | undefined;
 }
 
@@ -59,7 +62,7 @@ export interface RoomsEvents {
   gone(room: string): void;
   /** Called in seq order. Duplicates are possible after a page starts watching from an earlier seq. */
   received(room: string, item: { event?: EventJson; gap?: GapJson }): void;
-  /** A message arrived in a new conversation before the follow began, so `received` does not report it. */
+  /** A message arrived before its room was followed: in a new conversation, or during a reconnect. */
   overtaken?(message: EventJson): void;
   /** Pages must reload the room's history. */
   reset(room: string): void;
@@ -81,6 +84,8 @@ export class Rooms {
   private readonly recounts = new Map<string, ReturnType<typeof setTimeout>>();
   private reading: Promise<void> | undefined;
   private mustRepeat = false;
+  /** What the first sync finds was sent before the client started, and does not notify. */
+  private hasSynced = false;
   /** Reads are numbered, so that a slow response cannot overwrite that of a later read. */
   private reads = 0;
   private readonly appliedRead = new Map<string, number>();
@@ -116,6 +121,7 @@ export class Rooms {
   clear(): void {
     this.known.clear();
     this.appliedRead.clear();
+    this.hasSynced = false;
     this.reading = undefined;
   }
 
@@ -169,12 +175,16 @@ export class Rooms {
     this.isStale ||= isIncomplete;
     const listed = new Set(cached.map(room => room.id));
     const lists = new Map(cached.map(room => [room.id, room.lists]));
+    const missed: Missed[] = [];
     for (const { id = '', room, unread, version, listVersions } of changed) {
+      const after = this.get(id)?.head ?? 0;
       lists.set(id, listVersions);
       listed[room ? 'add' : 'delete'](id);
-      if (room && this.accept(id, read)) this.upsert(room, unread, version, listVersions);
+      if (room && this.accept(id, read)) missed.push([this.upsert(room, unread, version, listVersions), after]);
       else if (room) this.recount(id);
     }
+    if (this.hasSynced) this.reportMissed(missed).catch(() => undefined);
+    this.hasSynced = true;
     if (!this.isStale) this.listVersions = [...lists.values()];
     for (const [id, entry] of this.known) {
       if (listed.has(id)) {
@@ -184,6 +194,10 @@ export class Rooms {
         else if (!entry.room.asOf) this.change(entry, { asOf: -1 });
       }
     }
+  }
+
+  private async reportMissed(missed: Missed[]): Promise<void> {
+    for (const message of await missedMessages(this.calls, missed)) this.on.overtaken?.(message);
   }
 
   /** Whether no later read of the room has been applied. If so, this one counts as applied. */
@@ -218,15 +232,15 @@ export class Rooms {
     return [all, isIncomplete];
   }
 
-  private upsert(json: RoomJson, count?: UnreadJson, version?: string, lists?: string[]): void {
+  private upsert(json: RoomJson, count?: UnreadJson, version?: string, lists?: string[]): Room {
     const id = json.id as string;
     const before = this.known.get(id);
-    const last = before?.room;
+    const last = before?.hasLeft ? undefined : before?.room;
     // Use the counts only if they are current. Later events arrive through the follow, and a later read mark must be
     // kept.
     const isNew = Number(count?.headSeq) >= (last?.head ?? 0) && Number(count?.readSeq ?? 0) >= (last?.read ?? 0);
     const counted = isNew ? count : undefined;
-    const head = counted ? Number(counted.headSeq) : (before?.room.head ?? Number(json.headSeq ?? 0));
+    const head = counted ? Number(counted.headSeq) : (last?.head ?? Number(json.headSeq ?? 0));
     // Hidden entries, such as another member's drafts, also move the head. They change neither counts nor read marks.
     const hasNewMessage =
       Number(counted?.messages) > (last?.unread ?? 0) ||
@@ -254,7 +268,7 @@ export class Rooms {
       // Each response computes a slightly different time, so keep the first.
       asOf: json.asOf ? Math.max(0, last?.asOf ?? 0) || Date.parse(json.asOf) : 0,
       head,
-      read: Math.max(Number(counted?.readSeq ?? 0), before?.room.read ?? 0),
+      read: Math.max(Number(counted?.readSeq ?? 0), last?.read ?? 0),
       ...(counted || !last
         ? countsOf(counted)
         : { unread: last.unread, mentions: last.mentions, replies: last.replies, inThreads: last.inThreads }),
@@ -267,6 +281,7 @@ export class Rooms {
     };
     const known = before ?? { room, cursor: 0, followed: false };
     known.room = room;
+    known.hasLeft = false;
     this.known.set(id, known);
     if (JSON.stringify(last) !== JSON.stringify(room)) this.on.changed(room);
     if (!last && (!version || Number(lists?.[2]))) this.on.added?.();
@@ -277,6 +292,7 @@ export class Rooms {
     // A follow that a network partition broke is restarted when the room is reachable again.
     if (room.asOf) known.followed = false;
     else if (!known.followed || last?.asOf) this.follow(known, head);
+    return room;
   }
 
   /** Follows a room. Resumes from the cursor if a page is watching and not too far behind, otherwise from the head. */
@@ -328,6 +344,7 @@ export class Rooms {
     known.followed = false;
     // A direct message that the policy has ended stays listed, but cannot be followed.
     if (known.room.role === 'ROLE_UNSPECIFIED') return;
+    known.hasLeft = hasLeft;
     if (hasLeft) void this.reload(id);
     else this.isStale = true;
   }
@@ -366,6 +383,7 @@ export class Rooms {
     // All members would recount after the same event, so add jitter for about one request per millisecond.
     if (isDue || (event.kind === 'edit' && (mentionsMe || event.mentionGroups?.length)))
       this.recount(known.room.id, Math.random() * known.room.members);
+    if (event.kind === 'invited' && event.person === this.me) known.hasLeft = true;
     if (!MESSAGE_KINDS.has(event.kind ?? '')) void this.reload(known.room.id);
   }
 

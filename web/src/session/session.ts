@@ -1,7 +1,7 @@
 // The user's single session, shared by all pages that use this worker.
 
 import type { CommitJson } from '../gen/hansard/v1/room_pb.ts';
-import type { ConnectResponseJson, SetPresenceJson, WelcomeJson } from '../gen/hansard/v1/session_pb.ts';
+import type { ConnectResponseJson, WelcomeJson } from '../gen/hansard/v1/session_pb.ts';
 import { forgetFiles } from '../shared/files.ts';
 import { type EventJson, merge, type ToPage, type ToWorker, type Update } from '../shared/messages.ts';
 import {
@@ -18,6 +18,7 @@ import { type Fault, Refused, UNAUTHENTICATED } from './fault.ts';
 import { Link, type Token } from './link.ts';
 import { changedLists, emptyLists, forgetChanged } from './lists.ts';
 import { Outbox } from './outbox.ts';
+import { OwnPresence } from './presence.ts';
 import { Provisional, REDACT } from './provisional.ts';
 import { Rooms } from './rooms.ts';
 import { TokenSource } from './token.ts';
@@ -53,8 +54,9 @@ export interface Port {
 interface Page {
   port: Port;
   visible: boolean;
-  /** The room that the user is currently viewing. */
+  /** The room that has the focus. */
   viewedRoom: string;
+  idle: boolean;
   /** When the page last sent a message. A page that crashes does not send `leave`. */
   lastMessageAt: number;
   /** The rooms that the page shows. */
@@ -93,7 +95,7 @@ export class Session {
   private hasStarted = false;
   private hasConnected = false;
   private listed = false;
-  private ownPresence: SetPresenceJson = { availability: 'AVAILABILITY_AVAILABLE' };
+  private readonly ownPresence = new OwnPresence(presence => this.link.send({ presence }));
   private readonly restored = this.restore();
   private saveTimer: ReturnType<typeof setTimeout> | undefined;
   private batchTimer: ReturnType<typeof setTimeout> | undefined;
@@ -125,13 +127,15 @@ export class Session {
         received: (room, { event, gap }) => {
           if (event) this.outbox.onEvent(event, this.me);
           this.provisional.observe({ events: event ? [event] : [], gaps: gap ? [gap] : [] });
+          const wasMissed = Number(event?.seq) <= (this.rooms.get(room)?.head ?? 0);
           for (const page of this.pages.values()) {
             // Erased messages may appear in any list, so every page gets those events.
             if (page.watched.has(room) || event?.goneSeqs?.length)
-              this.queueUpdate(page, { events: [event ? { room, event } : { room, gap }] });
+              this.queueUpdate(page, { events: [event ? { room, event, wasMissed } : { room, gap }] });
           }
           if (event && this.changesUnacknowledged(event)) this.broadcast({ unacknowledgedChanged: true });
-          if (event && this.isNewMessage(event)) void this.notify(event);
+          if (event?.kind === 'message' && event.sender !== this.me && !event.imported && !wasMissed)
+            void this.notify(event);
         },
         overtaken: message => void (message.sender !== this.me && this.notify(message)),
         reset: room => this.broadcast({ reset: [room] }),
@@ -158,6 +162,7 @@ export class Session {
     setInterval(() => {
       for (const { port, lastMessageAt } of this.pages.values())
         if (performance.now() - lastMessageAt > PAGE_TIMEOUT_MS) this.pages.delete(port);
+      this.updateIdle();
       const isStale = this.rooms.isStale || this.office?.alone;
       if (isStale && this.link.isUp && [...this.pages.values()].some(page => page.visible)) void this.refresh(false);
     }, RETRY_MS);
@@ -169,6 +174,7 @@ export class Session {
       port,
       visible: true,
       viewedRoom: '',
+      idle: false,
       lastMessageAt: performance.now(),
       watched: new Set(),
       pending: {},
@@ -204,25 +210,26 @@ export class Session {
         this.link.send({ typing: { room: message.room } });
         return;
       case 'presence':
-        this.ownPresence = {
-          availability: message.availability,
-          ...(message.until ? { answerAt: message.until } : {}),
-        };
-        this.link.send({ presence: this.ownPresence });
-        return;
+        return this.ownPresence.choose(message.availability, message.until);
       case 'look':
         page.visible = message.visible;
         page.viewedRoom = message.sees;
+        page.idle = message.idle;
         if (message.visible) this.link.wake();
-        return;
+        return this.updateIdle();
       case 'refresh':
         return this.refresh();
       case 'sign-out':
         return this.signOut();
       case 'leave':
         this.pages.delete(port);
-        return;
+        return this.updateIdle();
     }
+  }
+
+  private updateIdle(): void {
+    // The only page may be reloading.
+    if (this.pages.size) this.ownPresence.setIdle([...this.pages.values()].every(page => page.idle));
   }
 
   /** Restores the cached state, so that rooms can be read and written to before the network is available. */
@@ -347,7 +354,7 @@ export class Session {
     if (this.hasConnected) this.broadcast({ stalePeople: [''] });
     this.hasConnected = true;
     this.calls.begin();
-    this.link.send({ presence: this.ownPresence });
+    this.ownPresence.announce();
     void this.resync();
     await this.outbox.load(person);
     this.setState('up');
@@ -362,7 +369,7 @@ export class Session {
     this.outbox.clear(person);
     this.provisional.clear();
     this.listed = false;
-    this.ownPresence = { availability: 'AVAILABILITY_AVAILABLE' };
+    this.ownPresence.reset();
     this.me = this.rooms.me = person;
     void clearCaches().catch(() => undefined);
   }
@@ -419,6 +426,7 @@ export class Session {
       const { person = '', availability = 'AVAILABILITY_AVAILABLE', answerAt } = frame.presence;
       const presence = { availability, until: answerAt ? Date.parse(answerAt) : 0 };
       this.presence.set(person, presence);
+      if (person === this.me) this.ownPresence.onReported(availability);
       this.broadcast({ presence: [[person, presence]] });
     } else if (frame.ownChange?.state === 'OWN_STATE_ROOM_LIST') {
       void this.resync();
@@ -444,21 +452,15 @@ export class Session {
     return kind === 'acknowledgement_asked' || (kind === 'acknowledged' && sender === this.me);
   }
 
-  /** Whether the event is a new message from another user, and was not imported or replayed after a reconnect. */
-  private isNewMessage(event: EventJson): boolean {
-    const head = this.rooms.get(event.room ?? '')?.head ?? 0;
-    return event.kind === 'message' && event.sender !== this.me && !event.imported && Number(event.seq) > head;
-  }
-
   /**
-   * Asks one page to show a notification, preferring a visible page. Does nothing if the user is viewing the room,
-   * unless the message starts a call.
+   * Asks one page to show a notification, preferring a visible page. A page that shows the room comes first, because
+   * only it knows whether the user sees the message.
    */
   private async notify(event: EventJson): Promise<void> {
     const pages = [...this.pages.values()];
     const isSeen = (page: Page): boolean => page.visible && performance.now() - page.lastMessageAt < VISIBLE_TIMEOUT_MS;
-    if (!event.call && pages.some(page => isSeen(page) && page.viewedRoom === event.room)) return;
-    pages.sort((a, b) => Number(isSeen(b)) - Number(isSeen(a)) || b.lastMessageAt - a.lastMessageAt);
+    const rank = (page: Page): number => (isSeen(page) ? 1 + Number(page.viewedRoom === event.room) : 0);
+    pages.sort((a, b) => rank(b) - rank(a) || b.lastMessageAt - a.lastMessageAt);
     for (const page of pages) {
       const sentAt = performance.now();
       this.queueUpdate(page, { notify: [event] });

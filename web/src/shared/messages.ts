@@ -144,6 +144,14 @@ export interface Office {
   alone?: OfficeAloneJson | undefined;
 }
 
+export interface RoomUpdate {
+  room: string;
+  event?: EventJson;
+  gap?: GapJson;
+  /** The event is not live, but is delivered to catch up. */
+  wasMissed?: boolean;
+}
+
 /** An update to the state that all pages share. Absent fields are unchanged. */
 export interface Update {
   link?: LinkState;
@@ -168,7 +176,7 @@ export interface Update {
   stalePeople?: string[];
   typing?: { room: string; person: string }[];
   /** Events of watched rooms, in order. May contain duplicates. */
-  events?: { room: string; event?: EventJson; gap?: GapJson }[];
+  events?: RoomUpdate[];
   /** Watched rooms that missed too many events. Their history must be reloaded. */
   reset?: string[];
   /** Messages for which this page, and no other, should show a notification. */
@@ -196,8 +204,8 @@ export type ToWorker =
   | { do: 'unwatch'; room: string }
   | { do: 'typing'; room: string }
   | { do: 'presence'; availability: AvailabilityJson; until?: string | undefined }
-  /** Reports whether the page is visible, and which room the user is viewing. */
-  | { do: 'look'; visible: boolean; sees: string }
+  /** Reports whether the page is visible, which room has the focus, and whether the user has stopped using the page. */
+  | { do: 'look'; visible: boolean; sees: string; idle: boolean }
   /** A heartbeat from the page, to which the worker replies. */
   | { do: 'alive' }
   | { do: 'refresh' }

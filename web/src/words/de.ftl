@@ -26,10 +26,7 @@ offline =
 ## Räume
 favourites = Favoriten
 favourite = Zu Favoriten hinzufügen
-more-unread = { $own ->
-        [0] Noch { $rooms } ungelesen
-       *[other] Noch { $rooms } ungelesen, { $own } für Sie
-    }
+muted = Stummgeschaltet
 ask-notify = Benachrichtigungen aktivieren?
 ask-notify-yes = Aktivieren
 ask-notify-no = Nein, danke

@@ -26,10 +26,7 @@ offline =
 ## Rooms
 favourites = Favourites
 favourite = Add to favourites
-more-unread = { $own ->
-        [0] { $rooms } more unread
-       *[other] { $rooms } more unread, { $own } for you
-    }
+muted = Muted
 ask-notify = Turn on notifications?
 ask-notify-yes = Turn on
 ask-notify-no = No, thanks

@@ -4,6 +4,7 @@ import { type AddressInfo, connect, createServer, type Socket } from 'node:net';
 
 export async function startProxy(first: string) {
   let target = new URL(first);
+  let isPaused = false;
   const sockets = new Set<Socket>();
   const forward = (from: Socket, to: Socket): void => {
     sockets.add(from);
@@ -15,6 +16,7 @@ export async function startProxy(first: string) {
     for (const socket of sockets) socket.destroy();
   };
   const server = createServer(browser => {
+    if (isPaused) return void browser.destroy();
     const router = connect(Number(target.port), target.hostname);
     forward(browser, router);
     forward(router, browser);
@@ -25,6 +27,14 @@ export async function startProxy(first: string) {
     pointAt(address: string): void {
       target = new URL(address);
       disconnect();
+    },
+    /** Drops all connections, and refuses new ones until `resume`. */
+    pause(): void {
+      isPaused = true;
+      disconnect();
+    },
+    resume(): void {
+      isPaused = false;
     },
     close(): void {
       server.close();

@@ -14,6 +14,7 @@ const SYNCED = { id: 'r', room: ROOM, unread: { room: 'r', headSeq: '3' }, versi
 async function synced() {
   const pending: ConnectRequestJson['call'][] = [];
   const follows: unknown[] = [];
+  const overtaken: unknown[] = [];
   const ignore = (): void => undefined;
   const calls = new Calls(({ call }) => pending.push(call) > 0, ignore);
   const on = { changed: ignore, gone: ignore, received: ignore, reset: ignore, settled: ignore, erased: ignore };
@@ -21,7 +22,7 @@ async function synced() {
     calls,
     ({ follow }) => follows.push(follow?.skipJoins ? `${follow.afterSeq} without joins` : follow?.afterSeq) > 0,
     () => false,
-    on,
+    { ...on, overtaken: message => overtaken.push(message) },
   );
   /** Responds to the newest call, and returns that call's `known` field. */
   const respond = async (body: object): Promise<unknown> => {
@@ -35,7 +36,7 @@ async function synced() {
   rooms.canSync = true;
   void rooms.refresh();
   await respond({ rooms: [SYNCED] });
-  return { rooms, calls, pending, follows, respond };
+  return { rooms, calls, pending, follows, overtaken, respond };
 }
 
 test('a reconnect sends the known state, follows unchanged rooms and drops lost ones', async () => {
@@ -137,4 +138,32 @@ test('a large room is followed without its joins, if the server can skip them', 
     await respond({ rooms: [{ ...SYNCED, room: { ...ROOM, members } }] });
   }
   assert.deepEqual(follows, ['3', '3', '3', '3 without joins']);
+});
+
+test('a reconnect reports one missed message per room, and makes no call for messages that cannot notify', async () => {
+  const { rooms, pending, respond, overtaken } = await synced();
+  const reconnect = (headSeq: string, counts: object, room = {}): Promise<unknown> => {
+    rooms.pause();
+    void rooms.refresh();
+    return respond({ rooms: [{ ...SYNCED, room: { ...ROOM, ...room }, unread: { room: 'r', headSeq, ...counts } }] });
+  };
+  await reconnect('4', { messages: '1' });
+  await reconnect('5', { messages: '2', mentions: '1' }, { notify: 'ROOM_NOTIFY_NOTHING' });
+  assert.deepEqual(pending, []);
+  const notifications = [{ room: 'r', event: { seq: '7' } }];
+  await reconnect('7', { messages: '4', mentions: '3' });
+  await respond({ notifications });
+  await reconnect('7', { messages: '4', mentions: '3' });
+  assert.deepEqual(pending, []);
+  await reconnect('8', { messages: '5', mentions: '3' });
+  await respond({ notifications });
+  assert.deepEqual(overtaken, [{ room: 'r', seq: '7' }]);
+});
+
+test('a user who is removed and invited again does not keep the earlier counts', async () => {
+  const { rooms, respond } = await synced();
+  rooms.onFrame({ event: { room: 'r', seq: '4', kind: 'message', sender: 'bob' } });
+  rooms.onFrame({ unfollowed: { room: 'r', status: { code: 7 } } });
+  await respond({ room: { ...ROOM, headSeq: '6' } });
+  assert.deepEqual([rooms.get('r')?.unread, rooms.get('r')?.head], [0, 6]);
 });

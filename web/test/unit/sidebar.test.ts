@@ -1,12 +1,14 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import {
+  addressedCount,
   arrange,
+  hasUnread,
+  isHighlighted,
   type Layout,
   moveRooms,
   RECENT_DMS,
   unreadCount,
-  unreadWithReplies,
   type View,
 } from '../../src/model/sidebar.ts';
 import type { Room } from '../../src/shared/messages.ts';
@@ -48,7 +50,7 @@ test('DMs and mentions lead the unread section, which excludes muted rooms', () 
     'unread-rooms(c,b,a,e) direct() rooms(d)',
   );
   assert.equal(listed(rooms, { unreadFirst: true }, { openRoom: 'b' }), 'unread-rooms(c,a) direct() rooms(b,d,e)');
-  assert.equal(listed(rooms, { folded: ['rooms'] }), 'direct(c) rooms(a,b,d)');
+  assert.equal(listed(rooms, { folded: ['rooms'] }), 'direct(c) rooms(a,b)');
 });
 
 test('a long DM list shows only recent and unread DMs', () => {
@@ -67,10 +69,23 @@ test('thread replies raise a room’s badge only in a DM or with a mention', () 
   assert.deepEqual([{}, { replies: [4] }, { mentions: 1 }, { unread: 5 }, { peers: [] }].map(count), [0, 0, 1, 2, 3]);
 });
 
-test('the total counts each reply in the user’s threads once', () => {
+test('the title counts only DMs, mentions and replies in the user’s threads, each once', () => {
   const count = (overrides: Partial<Room>): number =>
-    unreadWithReplies(room('a', { unread: 3, inThreads: 3, replies: [4], ...overrides }));
-  assert.deepEqual([{}, { mentions: 1 }, { unread: 5 }, { peers: [] }, { archived: true }].map(count), [1, 2, 3, 3, 0]);
+    addressedCount(room('a', { unread: 3, inThreads: 3, replies: [4], ...overrides }));
+  assert.deepEqual([{}, { mentions: 1 }, { unread: 5 }, { peers: [] }, { archived: true }].map(count), [1, 2, 1, 3, 0]);
+});
+
+test('a muted room is quiet except for mentions, and can still be marked as read', () => {
+  const state = (overrides: Partial<Room>): unknown[] => {
+    const muted = room('a', { unread: 9, notify: 'ROOM_NOTIFY_NOTHING', ...overrides });
+    return [unreadCount(muted), addressedCount(muted), isHighlighted(muted), hasUnread(muted)];
+  };
+  for (const quiet of [{}, { peer: 'p' }, { read: 0 }]) assert.deepEqual(state(quiet), [0, 0, false, true]);
+  assert.deepEqual(state({ mentions: 1 }), [1, 1, true, true]);
+  assert.equal(
+    listed([room('a', { unread: 9, notify: 'ROOM_NOTIFY_NOTHING' })], { folded: ['rooms'] }),
+    'direct() rooms()',
+  );
 });
 
 test('500 rooms in sections fit into an account’s settings', () => {

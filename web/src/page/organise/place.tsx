@@ -2,9 +2,8 @@
 import { Bell, BellOff, CheckCheck, LogOut, Plus } from 'lucide';
 import type { VNode } from 'preact';
 import { useLayoutEffect, useRef } from 'preact/hooks';
-import { defaultSection, FAVOURITES, isHighlighted, sectionOf } from '../../model/sidebar.ts';
+import { defaultSection, FAVOURITES, hasUnread, isMuted, notifyOf, sectionOf } from '../../model/sidebar.ts';
 import type { Room } from '../../shared/messages.ts';
-import { notifyOf } from '../notify.ts';
 import { preferences } from '../preferences.ts';
 import { showError } from '../room/actions.ts';
 import { titleOf } from '../room/title.tsx';
@@ -56,9 +55,8 @@ export function RoomDialog({ id, at }: { id: string; at: Point }): VNode | null 
     markRoomRead(room).catch(showError);
     closeDialog();
   };
-  const isMuted = room.notify === 'ROOM_NOTIFY_NOTHING';
   const toggleMute = (): void => {
-    const notify = isMuted ? notifyOf({ ...room, notify: 'ROOM_NOTIFY_UNSPECIFIED' }) : 'ROOM_NOTIFY_NOTHING';
+    const notify = isMuted(room) ? notifyOf({ ...room, notify: 'ROOM_NOTIFY_UNSPECIFIED' }) : 'ROOM_NOTIFY_NOTHING';
     request('RoomService/SetRoomNotify', { room: id, notify }).then(refresh, showError);
     closeDialog();
   };
@@ -102,14 +100,14 @@ export function RoomDialog({ id, at }: { id: string; at: Point }): VNode | null 
             <Icon of={Plus} size={16} /> {t('new-section')}
           </button>
         )}
-        {isHighlighted(room) && (
+        {hasUnread(room) && (
           <button type="button" class="item" role="menuitem" onClick={markRead}>
             <Icon of={CheckCheck} size={16} /> {t('mark-room-read')}
           </button>
         )}
         {hasLevel2.value && (
           <button type="button" class="item" role="menuitem" onClick={toggleMute}>
-            <Icon of={isMuted ? Bell : BellOff} size={16} /> {t(isMuted ? 'unmute-room' : 'mute-room')}
+            <Icon of={isMuted(room) ? Bell : BellOff} size={16} /> {t(isMuted(room) ? 'unmute-room' : 'mute-room')}
           </button>
         )}
         {/* Public rooms only: after an accidental tap, a private room would need a new invitation. */}

@@ -5,7 +5,6 @@ import { useEffect, useLayoutEffect, useMemo, useRef, useState } from 'preact/ho
 import { firstNewIndex } from '../../model/new-line.ts';
 import { fullDateTimeOf } from '../../model/time.ts';
 import type { Entry } from '../../model/timeline.ts';
-import { coversRoom } from '../panel/open.ts';
 import { hasLevel3 } from '../server.ts';
 import { me, roomOf, unsent } from '../session.ts';
 import { type Anchor, type AnchoredList, useAnchoredList } from '../ui/anchored.ts';
@@ -13,6 +12,7 @@ import { Icon } from '../ui/icon.tsx';
 import { focusNext, isTouch } from '../ui/keys.ts';
 import { t } from '../words.ts';
 import { writingExtras } from '../writing/lazy.ts';
+import { canSeeMessages, isUnattended } from './in-view.ts';
 import { Row } from './message.tsx';
 import type { OpenRoom } from './open-room.ts';
 import { hideTools, showTools } from './tools.tsx';
@@ -39,7 +39,7 @@ export function MessageList({ open }: { open: OpenRoom }): VNode {
   const extras = writingExtras.value;
   const newAbove = open.newAbove.value;
   const firstNew = useMemo(() => firstNewIndex(rows, newAbove, me.value, open.markedSeq), [rows, newAbove]);
-  const isCovered = !open.root && coversRoom();
+  const isHidden = isUnattended(open.root);
   const [active, setActive] = useState(open.targetSeq);
 
   const keys = useMemo(() => [...rows.map(({ seq }) => seq), ...pending.map(({ id }) => id)], [rows, pendingIds]);
@@ -49,7 +49,8 @@ export function MessageList({ open }: { open: OpenRoom }): VNode {
     keys,
     hasNewest: open.hasNewest.value,
     initial: initialAnchor(open),
-    onRest: () => isCovered || markVisibleRead(open, list),
+    held: open.holdsDivider && firstNew ? rows[firstNew - 1]?.seq : undefined,
+    onRest: () => markVisibleRead(open, list),
   });
 
   useLayoutEffect(() => {
@@ -73,11 +74,11 @@ export function MessageList({ open }: { open: OpenRoom }): VNode {
   }, [open, list.first, list.last, rows]);
 
   useEffect(() => {
-    if (isCovered) return;
+    if (isHidden) return;
     const focused = (): void => markVisibleRead(open, list);
     addEventListener('focus', focused);
     return () => removeEventListener('focus', focused);
-  }, [open, list, isCovered]);
+  }, [open, list, isHidden]);
 
   // Offline, the cached history ends with the newest message that can be shown.
   const isAtEnd = list.isNearEnd && (open.hasNewest.value || open.state.value === 'kept');
@@ -228,9 +229,9 @@ function focusOn(scroller: HTMLElement | null, seq: number): void {
   scroller?.querySelector<HTMLElement>(`[data-seq="${seq}"]`)?.focus({ preventScroll: true });
 }
 
-/** Marks the visible rows as read, if the page has the focus. */
+/** Marks the visible rows as read, if the user can see them. */
 function markVisibleRead(open: OpenRoom, list: AnchoredList): void {
-  if (document.hidden || !document.hasFocus()) return;
+  if (!canSeeMessages(open.root)) return;
   // Once the user scrolls to the end, the messages that they skipped by following a link also count as read.
   if (list.wasMoved && list.anchor === 'end' && open.hasNewest.peek()) open.toNewest();
   const seen = list.visibleRange();

@@ -6,22 +6,26 @@ import type {
   ListHistoryResponseJson,
   ListThreadResponseJson,
 } from '../../gen/hansard/v1/message_pb.ts';
+import { firstNewIndex } from '../../model/new-line.ts';
 import { sentence } from '../../model/text.ts';
 import { type Entry, indexIn, Timeline } from '../../model/timeline.ts';
 import { type Fault, Refused } from '../../session/fault.ts';
-import type { EventJson, GapJson } from '../../shared/messages.ts';
+import type { EventJson, RoomUpdate } from '../../shared/messages.ts';
 import { readHistory, saveHistory } from '../../shared/store.ts';
 import { checkForNewRelease, isChunkLoadError } from '../release.ts';
 import { navigate, queryParams, route } from '../route.ts';
 import { hasLevel3 } from '../server.ts';
-import { call, erased, me, request, roomOf, unwatch, type Watcher, watch } from '../session.ts';
+import { call, erased, me, roomOf, unwatch, type Watcher, watch } from '../session.ts';
 import type { Anchor } from '../ui/anchored.ts';
-import { markMentionRead, markRepliesRead, markUnread } from '../unread.ts';
+import { markMentionRead, markReadUpTo, markRepliesRead, markUnread, unreadAfter } from '../unread.ts';
 import { t, translateReason } from '../words.ts';
+import { canSeeMessages } from './in-view.ts';
 
 const PAGE = 100;
 /** The number of entries initially loaded before the read position. They fill most windows. */
 const CONTEXT = 60;
+/** How far back a thread's first unread reply is sought. */
+const MAX_UNREAD_REPLIES = 1000;
 /** The staleness accepted when scrolling back, so that a nearby node can respond. */
 const MAX_STALENESS = '5s';
 
@@ -30,9 +34,6 @@ const CACHED_ROWS = 60;
 const CACHE_FALLBACK_MS = 600;
 /** Changed rows are cached after this delay, because a write that starts while the page unloads may be lost. */
 const CACHE_DELAY_MS = 1000;
-
-/** The sessionStorage key of the latest read mark. The cached room list lags behind it, but is used after a reload. */
-const SEEN_KEY = 'hansard.seen';
 
 export type LoadState = 'loading' | 'kept' | 'ready' | { refused: string };
 
@@ -60,6 +61,8 @@ export class OpenRoom implements Watcher {
   private readonly stopRoomEffect: () => void;
   /** Messages after this seq are shown as new during this visit. Undefined if there were none. */
   readonly newAbove = signal<number | undefined>(undefined);
+  /** Messages have arrived unseen, so later ones must not scroll the divider out of view. */
+  holdsDivider = false;
   /** The message that is shown as marked unread during this visit, even after the mark is cleared. */
   markedSeq = 0;
   /** The scroll position when the user left the room. */
@@ -167,18 +170,8 @@ export class OpenRoom implements Watcher {
     if (seq !== root) this.targetReply.value = seq;
   }
 
-  /** Returns the seq after which messages are unread or marked as unread. */
-  private readUpTo(): number | undefined {
-    const room = roomOf(this.id).peek();
-    if (this.root || !room) return undefined;
-    const [place, seen] = sessionStorage.getItem(SEEN_KEY)?.split(' ') ?? [];
-    const read = Math.max(room.read, place === me.peek() + this.id ? Number(seen) : 0);
-    if (room.marked) return Math.min(room.marked - 1, room.unread ? read : room.head);
-    return room.unread && read < room.head ? read : undefined;
-  }
-
   /** Reloads the history around a message, or around the read position. */
-  async open(at?: number, readUpTo = this.readUpTo()): Promise<void> {
+  async open(at?: number, readUpTo = this.root ? undefined : unreadAfter(this.id)): Promise<void> {
     const generation = ++this.generation;
     const room = roomOf(this.id).peek();
     const head = room?.head ?? 0;
@@ -206,6 +199,8 @@ export class OpenRoom implements Watcher {
       this.timeline = new Timeline(me.peek(), end, this.root);
       this.timeline.addPage(older);
       if (newer) this.timeline.addPage(newer);
+      if (this.root) await this.findUnreadReplies();
+      if (generation !== this.generation) return;
       this.loading.value = 'ready';
       this.reloads.value++;
       this.draw();
@@ -213,6 +208,21 @@ export class OpenRoom implements Watcher {
     } catch (error) {
       if (generation === this.generation) this.loading.value = { refused: messageOf(error) };
     }
+  }
+
+  /** Loads a thread back to its first unread reply, and places the divider there. */
+  private async findUnreadReplies(): Promise<void> {
+    const { timeline } = this;
+    if (!this.hasOldest && this.firstUnreadReply() === timeline.rows[0]?.seq)
+      timeline.addPage(await this.read({ beforeSeq: String(timeline.from), pageSize: MAX_UNREAD_REPLIES }));
+    const first = this.firstUnreadReply();
+    if (timeline === this.timeline) this.newAbove.value = first && first - 1;
+  }
+
+  private firstUnreadReply(): number | undefined {
+    const room = open.get(this.id);
+    const unseen = this.timeline.unseen(this.root, room?.seenInThreads ?? new Map());
+    return unseen.find(({ seq }) => room?.isNewReply(seq))?.seq;
   }
 
   /** Shows the cached history until a router responds. */
@@ -292,7 +302,8 @@ export class OpenRoom implements Watcher {
     watch(this.id, this.timeline.to, this);
   }
 
-  onEvents(items: { event?: EventJson; gap?: GapJson }[]): void {
+  onEvents(items: RoomUpdate[]): void {
+    const last = this.shown.peek().at(-1)?.seq ?? 0;
     for (const { event, gap } of items) {
       // After a failover or restore, rows that are already shown may have been lost.
       if (event?.kind === 'room_restored' && Number(event.seq) > this.timeline.to) return this.reset();
@@ -300,6 +311,12 @@ export class OpenRoom implements Watcher {
       else if (gap) this.timeline.addGap(gap);
     }
     this.draw();
+    const isWatched = canSeeMessages(this.root) && !items.some(({ wasMissed }) => wasMissed);
+    if (isWatched || !firstNewIndex(this.shown.peek(), last, me.peek())) return;
+    this.holdsDivider = true;
+    const seen = Math.min(last, this.root ? (this.firstUnreadReply() ?? Infinity) - 1 : this.readMark);
+    // A divider stays in place while messages below it are unread.
+    if (seen === last || this.newAbove.peek() === undefined) this.newAbove.value = seen;
   }
 
   reset(): void {
@@ -311,11 +328,15 @@ export class OpenRoom implements Watcher {
     this.countReplies();
   }
 
+  private isNewReply(seq: number): boolean {
+    return seq > this.repliesAbove || Boolean(roomOf(this.id).peek()?.replies?.includes(seq));
+  }
+
   private countReplies(): void {
     const inInbox = roomOf(this.id).peek()?.replies ?? [];
     const replies = this.timeline
       .unseen(Math.min(this.repliesAbove, ...inInbox.map(seq => seq - 1)), this.seenInThreads)
-      .filter(({ seq, event }) => event.threadSeq && (seq > this.repliesAbove || inInbox.includes(seq)));
+      .filter(({ seq, event }) => event.threadSeq && this.isNewReply(seq));
     if (!replies.length && !this.newReplies.peek().size) return;
     this.newReplies.value = Map.groupBy(replies, ({ event }) => Number(event.threadSeq));
   }
@@ -340,6 +361,7 @@ export class OpenRoom implements Watcher {
 
   /** Called on moving to the newest message. Skipped messages then count as read. */
   toNewest(): void {
+    this.holdsDivider = false;
     this.skippedUnread = false;
     this.targetSeq = 0;
   }
@@ -349,11 +371,12 @@ export class OpenRoom implements Watcher {
     const rows = this.shown.peek();
     const [from, to] = [rows[first], rows[Math.min(last, rows.length - 1)]];
     if (!from || !to) return;
-    if (this.root) return open.get(this.id)?.markThreadSeen(this.root, to.seq);
     // The cached history may start far after the read mark.
     if (this.loading.peek() !== 'ready' && this.timeline.from > this.readMark + 1) return;
-    if (this.skippedUnread && this.firstUnread() < from.seq) return;
+    if (this.skippedUnread && ((this.root ? this.firstUnreadReply() : this.firstUnread()) ?? to.seq) < from.seq) return;
     this.skippedUnread = false;
+    if (to === rows.at(-1)) this.holdsDivider = false;
+    if (this.root) return open.get(this.id)?.markThreadSeen(this.root, to.seq);
     if (this.markOnEntry && this.markOnEntry <= to.seq) {
       this.markOnEntry = 0;
       markUnread(this.id, 0);
@@ -386,9 +409,7 @@ export class OpenRoom implements Watcher {
   private markRead(upTo: number): void {
     if (upTo <= this.readMark) return;
     this.marked = upTo;
-    sessionStorage.setItem(SEEN_KEY, `${me.peek()}${this.id} ${upTo}`);
-    // If this fails, the next read mark covers it.
-    request('MessageService/MarkRead', { room: this.id, seq: String(upTo) }).catch(() => undefined);
+    markReadUpTo(this.id, upTo);
   }
 
   /** Returns the first seq that may be an unseen message. */
@@ -405,9 +426,10 @@ export class OpenRoom implements Watcher {
     // The read mark was moved elsewhere, such as on another device.
     if (this.readMark > this.marked) this.repliesAbove = this.readMark;
     this.countReplies();
-    const read = this.readUpTo();
-    if (read === undefined) return;
+    const read = unreadAfter(this.id);
     this.newAbove.value = read;
+    this.holdsDivider = false;
+    if (read === undefined) return;
     this.savedAnchor = undefined;
     // If a link loaded another range last time, continuing from there would mark everything in between as read.
     const isElsewhere = this.timeline.from > read + 1 || this.timeline.to < read;
@@ -449,21 +471,11 @@ export function messageOf(error: unknown): string {
   return String(error);
 }
 
-/** Returns the author of the thread that a message replies to, if known. `edits` is the seq of an edited message. */
-export function threadAuthorOf(place: string, edits = 0): string {
-  // From feature level 3, replies reach a thread's participants through the inbox, without a mention.
-  if (hasLevel3.peek()) return '';
-  const [room = '', thread] = place.split('/');
-  const opened = open.get(room);
-  const root = thread ?? opened?.find(edits)?.event.threadSeq ?? '';
-  return threadAuthors.get(`${room}/${root}`) ?? opened?.find(Number(root))?.event.sender ?? '';
-}
-
 /** Returns a room if its messages are loaded. */
 export const openedRoom = (id = ''): OpenRoom | undefined => open.get(id);
 
 /** The authors of the root messages of threads that have been opened, by thread key. */
-const threadAuthors = new Map<string, string>();
+export const threadAuthors = new Map<string, string>();
 
 /** The number of recently opened rooms that stay loaded. */
 const MAX_OPEN_ROOMS = 6;

@@ -3,12 +3,13 @@
 import { movePicked, type PickedMention } from '../../model/mentions.ts';
 import type { SentFile } from '../../shared/messages.ts';
 import { type DraftContent, draftOf, editKey, endDraft, setDraft } from '../drafts.ts';
+import { hasLevel3 } from '../server.ts';
 import { link, send } from '../session.ts';
 import { showToast } from '../ui/toast.tsx';
 import { t } from '../words.ts';
 import { mayPostIn } from './actions.ts';
 import { mentionsIn } from './members.ts';
-import { threadAuthorOf } from './open-room.ts';
+import { openedRoom, threadAuthors } from './open-room.ts';
 
 export const SEND = 'MessageService/SendMessage';
 export const SCHEDULE = 'MessageService/ScheduleMessage';
@@ -61,4 +62,14 @@ async function warnIfNotStored(place: string, sending: Promise<boolean>): Promis
   if (await sending) return;
   if (!draftOf(place).text) setDraft(place, { text: '' });
   if (link.peek() !== 'up') showToast(t('not-kept'));
+}
+
+/** Returns the author of the thread that a message replies to, if known. `edits` is the seq of an edited message. */
+function threadAuthorOf(place: string, edits = 0): string {
+  // From feature level 3, replies reach a thread's participants through the inbox, without a mention.
+  if (hasLevel3.peek()) return '';
+  const [room = '', thread] = place.split('/');
+  const opened = openedRoom(room);
+  const root = thread ?? opened?.find(edits)?.event.threadSeq ?? '';
+  return threadAuthors.get(`${room}/${root}`) ?? opened?.find(Number(root))?.event.sender ?? '';
 }

@@ -1,8 +1,8 @@
 // The sidebar's rows for pages and rooms, with their unread counts.
 import { useComputed } from '@preact/signals';
-import { AtSign, Bookmark, BookUser, MessagesSquare, Pencil } from 'lucide';
+import { AtSign, BellOff, Bookmark, BookUser, MessagesSquare, Pencil } from 'lucide';
 import type { VNode } from 'preact';
-import { isHighlighted, needsAttention, unreadCount } from '../../model/sidebar.ts';
+import { isHighlighted, isMuted, needsAttention, unreadCount } from '../../model/sidebar.ts';
 import { HELD } from '../../session/fault.ts';
 import { drafted, editKey } from '../drafts.ts';
 import { organise } from '../organise/open.ts';
@@ -120,6 +120,11 @@ export const RoomLink = memo(({ id, isTabStop }: { id: string; isTabStop: boolea
         {!isHere && isDrafted && (
           <span class="drafted" role="img" aria-label={t('draft')}>
             <Icon of={Pencil} size={13} />
+          </span>
+        )}
+        {isMuted(room) && (
+          <span class="muted" role="img" aria-label={t('muted')} title={t('muted')}>
+            <Icon of={BellOff} size={13} />
           </span>
         )}
         {count > 0 ? (

@@ -2,7 +2,7 @@
 import { Search, SquarePen } from 'lucide';
 import type { VNode } from 'preact';
 import { useEffect, useMemo, useRef, useState } from 'preact/hooks';
-import { arrange, belongsInUnread, RECENT_DMS } from '../../model/sidebar.ts';
+import { arrange, isHighlighted, RECENT_DMS } from '../../model/sidebar.ts';
 import { organise } from '../organise/open.ts';
 import { palette } from '../palette.tsx';
 import { preferences } from '../preferences.ts';
@@ -15,9 +15,9 @@ import { Icon } from '../ui/icon.tsx';
 import { commandKey, focusNext } from '../ui/keys.ts';
 import { Logo } from '../ui/logo.tsx';
 import { t } from '../words.ts';
+import { writingExtras } from '../writing/lazy.ts';
 import { AskToNotify, PendingLinks, UserFooter } from './foot.tsx';
 import { IconButton, PageLinks, RoomLink } from './links.tsx';
-import { OutOfSight } from './out-of-sight.tsx';
 import { Section } from './section.tsx';
 
 /** The sections follow the route after the next paint, which keeps clicks responsive. Links follow it at once. */
@@ -34,10 +34,11 @@ function SidebarContent({ opened }: { opened: string | undefined }): VNode {
   const { company, logo } = branding.value;
   useEffect(() => void readSignInMethods().catch(() => undefined), []);
   const layout = preferences.value;
+  const extras = writingExtras.value;
   const all = roomsByTitle.value.map(room => roomOf(room.id).peek() ?? room);
   const open = all.find(({ id }) => id === opened);
   const here = open?.id;
-  const wasUnread = useMemo(() => open !== undefined && belongsInUnread(open), [here]);
+  const wasUnread = useMemo(() => open !== undefined && isHighlighted(open), [here]);
   const sections = arrange(all, layout, { openRoom: here, wasUnread, allDms });
   const firstStop = here ?? sections.flatMap(({ rooms }) => rooms)[0]?.id;
   // Scroll the open room into view, and again after the page links have appeared and taken up space.
@@ -78,7 +79,7 @@ function SidebarContent({ opened }: { opened: string | undefined }): VNode {
             </Section>
           ))}
         </nav>
-        <OutOfSight nav={nav} sections={sections} />
+        {extras && <extras.OutOfSight nav={nav} sections={sections} />}
       </div>
       <PendingLinks />
       <AskToNotify />

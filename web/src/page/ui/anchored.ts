@@ -61,12 +61,12 @@ export class AnchoredList {
   }
 
   /** Sets the current rows. Called just before they are rendered. */
-  setKeys(keys: readonly Key[], hasNewest: boolean): void {
+  setKeys(keys: readonly Key[], hasNewest: boolean, held?: Key): void {
     if (keys.at(-1) !== this.keys.at(-1) && this.scroller) {
       const { scrollHeight, scrollTop, clientHeight } = this.scroller;
       const isNear = scrollHeight - scrollTop - clientHeight < FOLLOW_PX;
       // Follow new messages at the end, but keep the position when the added rows are just another page of history.
-      if (this.hadNewest && isNear) this.currentAnchor = 'end';
+      if (this.hadNewest && isNear) this.currentAnchor = held === undefined ? 'end' : this.anchorUpTo(held);
       else if (!this.hadNewest && this.currentAnchor === 'end') this.currentAnchor = this.anchorInView(false);
     }
     const [start, end] = [this.keys[this.first], this.keys[this.last - 1]];
@@ -87,6 +87,12 @@ export class AnchoredList {
     this.first = Math.max(first, from - step);
     this.last = Math.min(last, to + step);
     if (this.first > first || this.last < last) this.scheduleRender();
+  }
+
+  /** Follows new rows until this row reaches the top. If it is above the viewport already, keeps the position. */
+  private anchorUpTo(key: Key): Anchor {
+    const inView = this.anchorInView(false);
+    return inView !== 'end' && this.indexOf(inView.key) > this.indexOf(key) ? inView : { key, at: 'top' };
   }
 
   show(anchor: Anchor): void {
@@ -310,17 +316,19 @@ interface Options {
   /** Whether the last row is the newest that exists. */
   hasNewest: boolean;
   initial: Anchor;
+  /** A row that new rows must not push out of view. */
+  held: Key | undefined;
   onRest: () => void;
 }
 
-export function useAnchoredList({ scroller, rows, keys, hasNewest, initial, onRest }: Options): AnchoredList {
+export function useAnchoredList({ scroller, rows, keys, hasNewest, initial, held, onRest }: Options): AnchoredList {
   const [, render] = useReducer<number, void>(count => count + 1, 0);
   const rest = useRef(onRest);
   rest.current = onRest;
   const instance = useRef<AnchoredList>(undefined);
   instance.current ??= new AnchoredList(initial, render, () => rest.current());
   const list = instance.current;
-  list.setKeys(keys, hasNewest);
+  list.setKeys(keys, hasNewest, held);
   useLayoutEffect(() => list.attach(scroller.current as HTMLElement, rows.current as HTMLElement), [list]);
   useLayoutEffect(() => list.restoreAnchor());
   // Also report a rest after rendering, since the user sees newly rendered rows without scrolling.

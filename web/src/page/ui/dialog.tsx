@@ -1,3 +1,4 @@
+import { signal } from '@preact/signals';
 import { X } from 'lucide';
 import type { ComponentChildren, VNode } from 'preact';
 import { useLayoutEffect, useRef } from 'preact/hooks';
@@ -15,6 +16,8 @@ interface Props {
   children: ComponentChildren;
 }
 
+export const openDialogs = signal(0);
+
 /** A native modal dialog. It traps the focus, and Escape closes it. */
 export function Dialog({ title, bare, onClose, children, class: kind = '' }: Props): VNode {
   const dialog = useRef<HTMLDialogElement>(null);
@@ -22,7 +25,9 @@ export function Dialog({ title, bare, onClose, children, class: kind = '' }: Pro
     const shown = dialog.current;
     const before = document.activeElement as HTMLElement | null;
     shown?.showModal();
+    openDialogs.value++;
     return () => {
+      openDialogs.value--;
       shown?.close();
       before?.focus?.();
     };

@@ -3,11 +3,11 @@
 import type { HookJson } from '../../gen/hansard/v1/hook_pb.ts';
 import type { CommitJson, RoomJson } from '../../gen/hansard/v1/room_pb.ts';
 import { parseReminder } from '../../model/reminder.ts';
+import { notifyOf } from '../../model/sidebar.ts';
 import { clusterNow } from '../../shared/clock.ts';
 import { isDm, isNotes, mayInvite, type Room } from '../../shared/messages.ts';
 import { mayCall, startingCall } from '../calls/lazy.ts';
 import { addToDraft, type DraftContent, draftOf, dropDraft } from '../drafts.ts';
-import { notifyOf } from '../notify.ts';
 import { panel } from '../panel/open.ts';
 import { showError } from '../room/actions.ts';
 import type { Suggestion } from '../room/completion.tsx';

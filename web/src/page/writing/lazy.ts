@@ -6,7 +6,7 @@ import { lazy } from '../ui/lazy.tsx';
 
 type Extras = typeof import('./writing.ts');
 
-const load = async (): Promise<Extras> => (writingExtras.value = await import('./writing.ts'));
+export const loadExtras = async (): Promise<Extras> => (writingExtras.value = await import('./writing.ts'));
 
 /** Undefined until loaded. It is not a promise, because key and paste handlers cannot wait. */
 export const writingExtras = signal<Extras | undefined>(undefined);
@@ -15,9 +15,9 @@ export const unacknowledgedCount = signal(0);
 /** The number of scheduled messages that were refused when they were due. */
 export const refusedCount = signal(0);
 
-export const DraftsPage = lazy(async () => (await load()).DraftsPage);
-export const RoomFiles = lazy(async () => (await load()).RoomFiles);
-export const Unacknowledged = lazy(async () => (await load()).Unacknowledged, true);
+export const DraftsPage = lazy(async () => (await loadExtras()).DraftsPage);
+export const RoomFiles = lazy(async () => (await loadExtras()).RoomFiles);
+export const Unacknowledged = lazy(async () => (await loadExtras()).Unacknowledged, true);
 
 export const EmojiPicker = tool(extras => extras.EmojiPicker);
 export const MessageMenu = tool(extras => extras.MessageMenu);
@@ -30,11 +30,11 @@ export const ImportMark: FunctionComponent<Parameters<Extras['ImportMark']>[0]> 
 
 /** Like `lazy`, but renders without delay once the tools have loaded, so that the user's next keys are not lost. */
 function tool<Props extends object>(pick: (extras: Extras) => FunctionComponent<Props>): FunctionComponent<Props> {
-  const Pending = lazy(async () => pick(await load()), true);
+  const Pending = lazy(async () => pick(await loadExtras()), true);
   return props => h(writingExtras.value ? pick(writingExtras.value) : Pending, props);
 }
 
 effect(() => {
   // If loading fails offline, it is retried after reconnecting.
-  if (me.value && link.value !== 'connecting') load().catch(() => undefined);
+  if (me.value && link.value !== 'connecting') loadExtras().catch(() => undefined);
 });

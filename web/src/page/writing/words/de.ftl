@@ -337,3 +337,7 @@ event-import = { $kind ->
     }
 import-pinned = { $who } hat am { $date } in { $source } eine Nachricht angeheftet
 peer-inactive = { $name } hat kein aktives Konto und kann neue Nachrichten nicht lesen.
+more-unread = { $own ->
+        [0] Noch { $rooms } ungelesen
+       *[other] Noch { $rooms } ungelesen, { $own } für Sie
+    }

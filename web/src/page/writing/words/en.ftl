@@ -322,3 +322,7 @@ event-import = { $kind ->
     }
 import-pinned = { $who } pinned a message in { $source } on { $date }
 peer-inactive = { $name } has no active account, and can't read new messages.
+more-unread = { $own ->
+        [0] { $rooms } more unread
+       *[other] { $rooms } more unread, { $own } for you
+    }

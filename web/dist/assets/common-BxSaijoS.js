@@ -1,1 +1,0 @@
-import{Bn as e}from"./common-DsWPJaiX.js";var t=t=>e(t).replace(/(^|[ -])\p{Ll}/gu,e=>e.toUpperCase());export{t};

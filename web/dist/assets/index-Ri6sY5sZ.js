@@ -1,1 +1,0 @@
-import{Ei as e,Mr as t,Oi as n,R as r,Ti as i,Ut as a,Za as o,do as s,hi as c,mr as l,n as u,pi as d,t as f}from"./common-DsWPJaiX.js";var p=a.peek().language,m=i(p?[p]:navigator.languages);await n(m),t(sessionStorage.getItem(`hansard.token`)??void 0),addEventListener(`click`,c),o(),f(),r(),s(l(u,{}),document.body),navigator.serviceWorker?.register(d(e())).catch(()=>void 0);

@@ -1,0 +1,1 @@
+export{y as save}from"./common-DWJEjEsf.js";
