@@ -170,7 +170,8 @@ pub(crate) async fn build(
     let s = if config.client_tls.is_some() { "s" } else { "" };
     let advertise = advertised(&config.advertise_grpc, grpc_addr, || format!("http{s}://{grpc_addr}"));
     let advertise_ws = advertised(&config.advertise_ws, ws_addr, || format!("ws{s}://{ws_addr}{}", websocket::PATH));
-    let directory = Arc::new(Directory::new(seams.clock.clone()));
+    let is_dmz = config.zone() == hansard_domain::meta::compliance::policy::Zone::Dmz;
+    let directory = Arc::new(Directory::new(seams.clock.clone(), is_dmz));
     let hello = LinkHello {
         router: config.name.clone(),
         site: config.site.clone(),
@@ -178,6 +179,7 @@ pub(crate) async fn build(
         client_ws_address: advertise_ws.clone(),
         requests_revocations: true,
         declares_interest: true,
+        is_dmz,
         ..LinkHello::default()
     };
     let Seams { transport, clock, entropy } = seams.clone();

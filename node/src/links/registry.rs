@@ -35,6 +35,8 @@ pub(crate) struct Link {
     pub(crate) client_address: String,
     /// The router's WebSocket address for clients. Empty if the router reported none.
     pub(crate) client_ws_address: String,
+    /// Whether the router admits external users.
+    is_dmz: bool,
     /// Whether the router can route the ids of added shards.
     pub(crate) knows_added_shards: bool,
     /// The queue of messages to the router.
@@ -71,6 +73,7 @@ impl Links {
             site: hello.site.clone(),
             client_address: hello.client_address.clone(),
             client_ws_address: hello.client_ws_address.clone(),
+            is_dmz: hello.is_dmz,
             knows_added_shards: hello.knows_added_shards,
             outbox: outbox.clone(),
             feed: LinkFeed::new(id, outbox),
@@ -195,6 +198,7 @@ impl Links {
             site: link.site.clone(),
             client_address: link.client_address.clone(),
             client_ws_address: link.client_ws_address.clone(),
+            is_dmz: link.is_dmz,
         };
         Directory {
             routers,

@@ -76,6 +76,7 @@ impl Link {
             accepts_office_changes: router == SELECTIVE,
             knows_added_shards: true,
             newest_level: hansard_domain::level::NEWEST,
+            is_dmz: false,
         };
         requests.send(LinkRequest { hello: Some(hello), ..LinkRequest::default() }).await.unwrap();
         let mut client = EdgeServiceClient::new(channel).max_decoding_message_size(4 << 20);

@@ -36,8 +36,8 @@ pub struct Directory {
 }
 
 impl Directory {
-    pub fn new(clock: Arc<dyn Clock>) -> Self {
-        Self { state: RwLock::default(), clock }
+    pub fn new(clock: Arc<dyn Clock>, is_dmz: bool) -> Self {
+        Self { state: RwLock::new(State::new(is_dmz)), clock }
     }
 
     /// See [`State::set_cluster`].

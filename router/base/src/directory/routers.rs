@@ -27,11 +27,19 @@ pub(super) struct RouterList {
 
 impl RouterList {
     /// `routers` is empty if the node runs an earlier release. `url_of` selects a router's address for this transport.
+    ///
+    /// With `only_dmz`, the list has only addresses that are known to lead to DMZ routers. The others would refuse
+    /// external users, and are not theirs to know.
     pub(super) fn new(
-        urls: Vec<String>,
+        mut urls: Vec<String>,
         routers: &[edge::LinkedRouter],
         url_of: fn(&edge::LinkedRouter) -> &String,
+        only_dmz: bool,
     ) -> Self {
+        if only_dmz {
+            let is_at = |url: &String, is_dmz| routers.iter().any(|it| url_of(it) == url && it.is_dmz == is_dmz);
+            urls.retain(|url| is_at(url, true) && !is_at(url, false));
+        }
         let with_site = |url: &String| {
             let mut sites = routers.iter().filter(|router| url_of(router) == url).map(|router| &router.site);
             let (site, shared) = (sites.next()?, sites.clone().next().is_some());
@@ -94,7 +102,7 @@ mod tests {
             ..Default::default()
         };
         let routers: Vec<_> = routers.iter().map(linked).collect();
-        RouterList::new(urls.into_iter().collect(), &routers, |router| &router.client_address)
+        RouterList::new(urls.into_iter().collect(), &routers, |router| &router.client_address, false)
     }
 
     #[test]
@@ -106,6 +114,23 @@ mod tests {
         assert_eq!(by_site, ["boston b", "boston c", "denver a"]);
         assert_eq!((advertised.urls, advertised.site.as_str()), (vec!["c".to_owned(), "a".to_owned()], "boston"));
         assert_eq!(routers.alternates("denver", "a").urls, ["a", "b", "c"], "another router shares this address");
+    }
+
+    #[test]
+    fn dmz_router_advertises_only_addresses_of_dmz_routers() {
+        let routers = [("own", true), ("dmz", true), ("inside", false), ("mixed", true), ("mixed", false)];
+        let routers = routers.map(|(url, is_dmz)| edge::LinkedRouter {
+            client_address: url.to_owned(),
+            is_dmz,
+            ..Default::default()
+        });
+        let advertised = |routers: &[edge::LinkedRouter], only_dmz| {
+            let urls = ["dmz", "inside", "mixed", "own"].map(str::to_owned).to_vec();
+            RouterList::new(urls, routers, |router| &router.client_address, only_dmz).alternates("", "own").urls
+        };
+        assert_eq!(advertised(&routers, true), ["dmz"]);
+        assert_eq!(advertised(&routers, false), ["dmz", "inside", "mixed"]);
+        assert_eq!(advertised(&[], true), [""; 0], "an earlier node does not report zones");
     }
 
     #[test]
@@ -125,7 +150,8 @@ mod tests {
             |urls: &[&str]| Alternates { urls: urls.iter().map(|url| (*url).into()).collect(), ..Default::default() };
         assert_eq!(list(&[("main", "a"), ("main", "a"), ("main", "b")]).alternates("main", "a"), plain(&["b"]));
         assert_eq!(list(&[("x", "a"), ("y", "a"), ("z", "a")]).alternates("x", "a"), plain(&[]));
-        let of_earlier_node = RouterList::new(vec!["a".into(), "b".into()], &[], |router| &router.client_address);
+        let of_earlier_node =
+            RouterList::new(vec!["a".into(), "b".into()], &[], |router| &router.client_address, false);
         assert_eq!(of_earlier_node.alternates("x", "a"), plain(&["b"]));
     }
 }

@@ -82,6 +82,8 @@ struct KnownLeader {
 
 #[derive(Debug, Default)]
 pub struct State {
+    /// Whether this is a DMZ router, which learns the addresses of DMZ routers only.
+    is_dmz: bool,
     /// The cluster's id, and its previous ids from before restores.
     cluster: Option<(ClusterId, Vec<ClusterId>)>,
     /// Whether a node has reported that the cluster was bootstrapped for load tests. This never changes.
@@ -108,6 +110,10 @@ pub struct State {
 }
 
 impl State {
+    pub fn new(is_dmz: bool) -> Self {
+        Self { is_dmz, ..Self::default() }
+    }
+
     /// Records the cluster id that a node reports. Returns false if it differs from the one already known.
     pub fn set_cluster(&mut self, cluster: ClusterId, previous_ids: Vec<ClusterId>) -> bool {
         self.cluster.get_or_insert((cluster, previous_ids)).0 == cluster
@@ -161,8 +167,10 @@ impl State {
         }
         if !message.routers.is_empty() {
             let (linked, has_homes) = (&message.linked_routers, self.has_homes());
-            self.routers.update(RouterList::new(message.routers, linked, |router| &router.client_address), has_homes);
-            self.ws_routers.update(RouterList::new(message.ws_routers, linked, |it| &it.client_ws_address), has_homes);
+            let grpc = RouterList::new(message.routers, linked, |router| &router.client_address, self.is_dmz);
+            let ws = RouterList::new(message.ws_routers, linked, |router| &router.client_ws_address, self.is_dmz);
+            self.routers.update(grpc, has_homes);
+            self.ws_routers.update(ws, has_homes);
         }
         self.for_load_tests |= message.for_load_tests;
         self.feature_level = self.feature_level.max(message.feature_level);

@@ -120,7 +120,7 @@ impl Fixture {
         let (clock, metrics) = (Arc::new(ManualClock::new(NOW_S * 1_000_000)), Metrics::new(&Registry::new()));
         let transport = Arc::new(TcpTransport);
         // The directory's clock is far in the future, so it never caps a revocation time that a test uses.
-        let directory = Arc::new(Directory::new(Arc::new(ManualClock::new(i64::MAX / 2))));
+        let directory = Arc::new(Directory::new(Arc::new(ManualClock::new(i64::MAX / 2)), false));
         let metrics = Arc::new(metrics);
         let refusals = Arc::new(Refusals::new(clock.clone(), Arc::new(SeededEntropy::new(1)), metrics.clone()));
         let auth = Auth::new(&config, directory, transport, clock.clone(), metrics, refusals).await.unwrap();

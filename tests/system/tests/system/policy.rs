@@ -9,16 +9,16 @@ use hansard_patience::within;
 use hansard_proto::{
     rpc::Status,
     v1::{
-        FindPeopleRequest, FindPeopleResponse, GetRoomRequest, GetRoomResponse, InviteMemberRequest,
+        FindPeopleRequest, FindPeopleResponse, GetRoomRequest, GetRoomResponse, Hello, InviteMemberRequest,
         InviteMemberResponse, JoinRoomRequest, JoinRoomResponse, ListRoomsRequest, ListRoomsResponse,
         OpenDirectRoomRequest, OpenDirectRoomResponse, ResolvePersonRequest, ResolvePersonResponse, Role, RoomFilter,
-        Visibility,
+        Visibility, connect_request::Frame as Up, connect_response::Frame as Down,
     },
 };
 use serde_json::{Value, json};
 
 use crate::{
-    harness::{Cluster, Conn, ExtraRouter, Over, Person, eventually, hansard, reason, request_id},
+    harness::{Cluster, Conn, ExtraRouter, Over, Person, TEST_TIMEOUT, eventually, hansard, reason, request_id},
     people::{http, scim_token},
 };
 
@@ -179,6 +179,25 @@ fn policy_check_reports_a_barrier_that_no_longer_applies_after_a_group_change() 
     assert_eq!(status, 200, "{response}");
     let printed = ended();
     assert!(printed.contains(r#""Research and sales" no longer applies to 1 users: sam"#), "{printed}");
+}
+
+// Promise barriers-hold: A DMZ router sends its clients only to other DMZ routers.
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn dmz_router_reveals_no_internal_router() {
+    let cluster = Cluster::start(&["--nodes", "1", "--routers", "1"]);
+    let [other, own] = [(); 2].map(|()| ExtraRouter::start(&cluster, &["--zone", "dmz"]));
+    let listed = async {
+        loop {
+            let mut conn = Conn::open(Over::WebSocketProto, &own.router).await;
+            conn.send(Up::Hello(Hello { token: cluster.token("bob"), ..Hello::default() })).await;
+            match conn.recv().await {
+                Ok(Down::Welcome(welcome)) if !welcome.alternates.is_empty() => break welcome.alternates,
+                _ => tokio::time::sleep(Duration::from_millis(50)).await,
+            }
+        }
+    };
+    let alternates = tokio::time::timeout(TEST_TIMEOUT, listed).await.expect("the router lists its alternates");
+    assert_eq!(alternates, [other.router.ws.as_str()]);
 }
 
 // Promise barriers-hold: External users sign in at the DMZ, and communicate only with approved contacts.
