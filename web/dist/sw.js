@@ -1,5 +1,5 @@
-const CACHE = 'hansard-' + "c4f706f11938";
-const FILES = ["/","/icon.svg","/assets/common-DAKb8pvX.js","/assets/common-DWJEjEsf.js","/assets/files-B9QJqvPd.js","/assets/index-vEIYMeG5.js","/assets/opening-CM2DRQ7y.css","/assets/worker-BbkaXgUu.js"];
+const CACHE = 'hansard-' + "2b13e7bbb2d0";
+const FILES = ["/","/icon.svg","/assets/common-B9JCXNW3.js","/assets/common-KTg-QYNv.js","/assets/files-BqnulTey.js","/assets/index-BjjmtKLC.js","/assets/opening-CM2DRQ7y.css","/assets/worker-DJOT1o2J.js"];
 const WORDS = {"de":["/assets/words-de-DamlZ8KD.js"],"en":["/assets/words-en-jCcXejYh.js"]};
 const PRECACHED = [...FILES, ...(WORDS[location.search.slice(1)] ?? Object.values(WORDS).flat())];
 const TIMEOUT_MS = 4000;

@@ -45,12 +45,25 @@ export const invitedRooms = (): Promise<RoomJson[]> => roomsBy('ROOM_FILTER_INVI
 export async function findPeople(query: string, limit = 50, withImported = false): Promise<PersonJson[]> {
   const isWanted = (person: PersonJson): boolean => withImported || !isImported(person);
   if (hasAccounts.peek() && query.trim()) {
-    const found = await call<FindPeopleResponseJson>('PersonService/FindPeople', { query, pageSize: limit });
-    cachePeople(found.people ?? []);
+    const found = await searchPeople(query, limit);
+    cachePeople(found);
     // A user who has no name yet is found only by their token's subject, in the fallback below.
-    if (found.people?.some(isWanted)) return found.people.filter(isWanted);
+    if (found.some(isWanted)) return found.filter(isWanted);
   }
   return (await allPeople()).filter(person => isWanted(person) && matchesPerson(person, query)).slice(0, limit);
+}
+
+async function searchPeople(query: string, limit: number): Promise<PersonJson[]> {
+  const found: PersonJson[] = [];
+  let pageToken = '';
+  // Short lists, such as completions, make a single call.
+  for (let asked = 0; asked < limit && (!asked || pageToken); asked += PAGE) {
+    const pageSize = Math.min(PAGE, limit - asked);
+    const page = await call<FindPeopleResponseJson>('PersonService/FindPeople', { query, pageSize, pageToken });
+    found.push(...(page.people ?? []));
+    pageToken = page.nextPageToken ?? '';
+  }
+  return found;
 }
 
 /** Sorts the current user last, because a user who types their own name probably means a namesake. */

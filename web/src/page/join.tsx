@@ -3,14 +3,14 @@
 import type { VNode } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
 import { faultOf, Refused } from '../session/fault.ts';
-import { addPasskey, hasPasskeys } from './passkey.ts';
+import { addPasskey } from './passkey.ts';
 import { showError } from './room/actions.ts';
 import { textOf } from './room/open-room.ts';
 import { navigate } from './route.ts';
 import { type Challenge, SecondFactor } from './second-factor/lazy.ts';
 import { beginSignedIn } from './session.ts';
 import { Card } from './sign-in.tsx';
-import { post, readMethodsAtPublicOrigin } from './sign-in-methods.ts';
+import { hasPasskeys, post, readMethodsAtPublicOrigin } from './sign-in-methods.ts';
 import { Loading } from './ui/states.tsx';
 import { t } from './words.ts';
 

@@ -3,8 +3,6 @@ import { Refused } from '../session/fault.ts';
 import { post } from './sign-in-methods.ts';
 import { t } from './words.ts';
 
-export const hasPasskeys = 'PublicKeyCredential' in window && 'parseCreationOptionsFromJSON' in PublicKeyCredential;
-
 /** Creates and registers a passkey for the current user. `label` is the name that the user gives it. */
 export async function addPasskey(label: string): Promise<void> {
   const challenge = await post('/v1/account/passkey/begin', {});

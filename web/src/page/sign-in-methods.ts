@@ -67,3 +67,5 @@ export async function post(path: string, body: object, more: object = {}): Promi
   if (!response.ok) throw new Refused(faultOf(await response.json().catch(() => undefined)));
   return response;
 }
+
+export const hasPasskeys = 'PublicKeyCredential' in window && 'parseCreationOptionsFromJSON' in PublicKeyCredential;

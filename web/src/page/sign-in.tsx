@@ -2,14 +2,15 @@
 import type { ComponentChildren, VNode } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
 import { PERMISSION_DENIED, Refused } from '../session/fault.ts';
-import { hasPasskeys, signInByPasskey } from './passkey.ts';
 import { messageOf, textOf } from './room/open-room.ts';
 import { type Challenge, SecondFactor } from './second-factor/lazy.ts';
 import { beginSignedIn, signInFault } from './session.ts';
-import { branding, post, readMethodsAtPublicOrigin, type SignInMethods } from './sign-in-methods.ts';
+import { branding, hasPasskeys, post, readMethodsAtPublicOrigin, type SignInMethods } from './sign-in-methods.ts';
 import { Logo } from './ui/logo.tsx';
 import { Loading } from './ui/states.tsx';
 import { t } from './words.ts';
+
+const signInByPasskey = async (): Promise<void> => (await import('./passkey.ts')).signInByPasskey();
 
 /** Signs in and starts the session. Returns an error message, or an empty string on success. */
 async function signIn(

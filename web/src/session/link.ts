@@ -135,7 +135,9 @@ export class Link {
     } else if (frame.reconnect) {
       const fault = faultOf(frame.reconnect.status);
       if (fault.reason === NOTICE) return this.on.halted();
-      if (fault.code === PERMISSION_DENIED) return this.leave(fault);
+      // A DMZ router of release 0.4 also lists internal routers, and a user's zone can change.
+      const isWrongAlternate = fault.reason === 'WRONG_ZONE' && this.current > 0;
+      if (fault.code === PERMISSION_DENIED && !isWrongAlternate) return this.leave(fault);
       if (fault.code === UNAUTHENTICATED) {
         // Try a new token. If that is refused too, the user must sign in.
         if (this.refusedToken) return this.leave(fault);

@@ -108,6 +108,9 @@ export function audit(world: () => { cluster: Cluster; people: People }): void {
 
     // A scope that is granted now is available in her next audit session.
     const invoices = await cluster.createRoom('invoices', ['bob'], { visibility: 'VISIBILITY_PRIVATE' });
+    await cluster.sendMany('bob', invoices, 'remittance', 104);
+    await cluster.send('bob', invoices, 'final remittance');
+    await cluster.waitIndexed('bob', invoices, 'final');
     const ends = new Date(Date.now() + 3_600_000).toISOString();
     const scope = { case: '2026-014', auditor: await cluster.personId('erin'), extent: { rooms: [invoices] }, ends };
     const { act } = await cluster.call<{ act: { id: string } }>('alice', 'AuditService/AskScope', scope);
@@ -117,6 +120,26 @@ export function audit(world: () => { cluster: Cluster; people: People }): void {
     await erin.getByLabel('Reason for access').fill('who paid');
     await erin.getByRole('button', { name: 'Start session' }).click();
     await erin.getByRole('link', { name: 'invoices' }).waitFor();
+
+    // A selection can be larger than one request.
+    await erin.getByRole('searchbox', { name: /^Search all messages/ }).fill('remittance');
+    await erin.getByRole('button', { name: 'Search', exact: true }).click();
+    const boxes = erin.getByRole('list', { name: 'Search results' }).getByRole('checkbox');
+    await boxes.first().waitFor();
+    for (let count = await boxes.count(); count < 105; count = await boxes.count()) {
+      await erin.getByRole('button', { name: 'Show more' }).click();
+      await boxes.nth(count).waitFor();
+    }
+    await boxes.evaluateAll(async all => {
+      for (const box of all) await new Promise(done => setTimeout(done, 0, (box as HTMLElement).click()));
+    });
+    await erin.getByRole('button', { name: 'Add 105 messages to collection' }).click();
+    await erin.getByRole('dialog').getByLabel('Collection').fill('Payments');
+    await erin.getByRole('dialog').getByRole('button', { name: 'Add', exact: true }).click();
+    await erin.getByText('Added to “Payments”.').waitFor();
+    type Listed = { collections: { name: string; messages: string }[] };
+    const { collections } = await cluster.call<Listed>('erin', 'AuditService/ListCollections', { case: '2026-014' });
+    assert.equal(Number(collections.find(({ name }) => name === 'Payments')?.messages), 105);
 
     await alice.getByRole('link', { name: 'Access log' }).click();
     await alice.getByText('the price of Tuesday').first().waitFor();

@@ -30,6 +30,34 @@ test('a session reconnects to the next router, and then returns to its home rout
   assert.deepEqual(addresses, ['home', 'neighbour', 'home', 'neighbour', 'far', 'home']);
 });
 
+test('an alternate that refuses the user’s zone is skipped, but the page’s own router signs them out', async () => {
+  let onConnect: (socket: Socket) => void = () => undefined;
+  class Socket {
+    onmessage?: (message: { data: string }) => void;
+    onclose?: () => void;
+    constructor(readonly address: string) {
+      onConnect(this);
+    }
+    close(): void {}
+  }
+  Object.assign(globalThis, { WebSocket: Socket });
+  const noop = (): void => undefined;
+  const seen: string[] = [];
+  const events = { up: noop, frame: noop, down: noop, signedOut: () => seen.push('signed out'), halted: noop };
+  new Link('dmz', 'test', async () => ({ token: 'token' }), events).begin();
+  const details = [{ '@type': 'type.googleapis.com/google.rpc.ErrorInfo', reason: 'WRONG_ZONE' }];
+  const refusal = { reconnect: { status: { code: 7, details } } };
+  for (const frame of [{ welcome: { alternates: ['inside'] } }, refusal, refusal]) {
+    const socket = await new Promise<Socket>(resolve => {
+      onConnect = resolve;
+    });
+    seen.push(socket.address);
+    socket.onmessage?.({ data: JSON.stringify(frame) });
+    socket.onclose?.();
+  }
+  assert.deepEqual(seen, ['dmz', 'inside', 'dmz', 'signed out']);
+});
+
 /** Opens a session with a mock router, on a mock clock. */
 async function openSession(t: TestContext) {
   t.mock.timers.enable({ apis: ['setTimeout'] });

@@ -27,7 +27,8 @@ import { Offboard } from './offboard.tsx';
 import { Ownerless } from './ownerless.tsx';
 import { ChangeZone } from './zone.tsx';
 
-const MAX_RESULTS = 200;
+/** The number of users that the list shows at first, and that each "Show more" adds. */
+const PAGE = 200;
 
 export function People(): VNode {
   useEffect(readRoles, []);
@@ -44,6 +45,7 @@ export function People(): VNode {
 
 function PeopleList(): VNode {
   const [query, setQuery] = useState('');
+  const [limit, setLimit] = useState(PAGE);
   const [found, setFound] = useState<PersonJson[]>([]);
   const [onlyGuests, setOnlyGuests] = useState(false);
   const [guests, setGuests] = useState<PersonJson[]>([]);
@@ -55,7 +57,7 @@ function PeopleList(): VNode {
   }, [onlyGuests]);
   useEffect(() => {
     let isCurrent = true;
-    findPeople(query, MAX_RESULTS, !!query.trim()).then(people => {
+    findPeople(query, limit + 1, !!query.trim()).then(people => {
       if (!isCurrent) return;
       cachePeople(people);
       setFound(people);
@@ -63,8 +65,9 @@ function PeopleList(): VNode {
     return () => {
       isCurrent = false;
     };
-  }, [query]);
-  const shown = onlyGuests ? guests.filter(guest => matches(nameOf(guest), query)).slice(0, MAX_RESULTS) : found;
+  }, [query, limit]);
+  const matching = onlyGuests ? guests.filter(guest => matches(nameOf(guest), query)) : found;
+  const shown = matching.slice(0, limit);
   return (
     <>
       <div class="beside">
@@ -95,6 +98,11 @@ function PeopleList(): VNode {
           <PersonLine key={id} id={id} ends={ends?.get(id)} isGuest={onlyGuests} />
         ))}
       </ul>
+      {matching.length > limit && (
+        <button type="button" class="button" onClick={() => setLimit(limit + PAGE)}>
+          {t('more-found')}
+        </button>
+      )}
       {onlyGuests && !shown.length && <Empty title={t('no-guests')} />}
     </>
   );

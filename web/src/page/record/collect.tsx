@@ -8,7 +8,8 @@ import { showToast } from '../ui/toast.tsx';
 import { t } from '../words.ts';
 import { readAll } from './pages.ts';
 
-export const MAX_COLLECTED = 100;
+/** The most messages that one request can collect. */
+const BATCH = 100;
 
 interface Props {
   look: LookJson;
@@ -31,8 +32,10 @@ export function Collect({ look, places, title, isLink, onDone }: Props): VNode {
     const known = await readCollections(look);
     if (!known.some(({ name }) => name === collection))
       await request('AuditService/SaveCollection', { case: look.case, name: collection });
-    const messages = places.slice(0, MAX_COLLECTED);
-    await request('AuditService/CollectMessages', { look, collection, messages, note, tags: tagsOf(tags) });
+    for (let start = 0; start < places.length; start += BATCH) {
+      const messages = places.slice(start, start + BATCH);
+      await request('AuditService/CollectMessages', { look, collection, messages, note, tags: tagsOf(tags) });
+    }
     showToast(t('collected', { collection }));
   };
   return (

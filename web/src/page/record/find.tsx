@@ -14,7 +14,7 @@ import { Popup } from '../ui/popup.tsx';
 import { t } from '../words.ts';
 import { ImportMark } from '../writing/lazy.ts';
 import { type AuditSearch, auditSearch, clearAuditSearch, find, findMore } from './audit-search.ts';
-import { Collect, MAX_COLLECTED } from './collect.tsx';
+import { Collect } from './collect.tsx';
 import { conversationName } from './conversation-name.ts';
 import { otherTextOf, TextKind } from './readers.tsx';
 import { zonedMoment } from './zoned.ts';
@@ -100,7 +100,7 @@ export function AuditSearchResults({
     return { room, seq };
   });
   const pick = (key: string): void =>
-    setPicked(picked.includes(key) ? picked.filter(other => other !== key) : [...picked, key].slice(-MAX_COLLECTED));
+    setPicked(picked.includes(key) ? picked.filter(other => other !== key) : [...picked, key]);
   return (
     <>
       <p class="beside spread" role="status">

@@ -6,7 +6,6 @@ import { findEmoji } from '../../model/emoji.ts';
 import { fold } from '../../model/find.ts';
 import { completes, EVERYONE, EVERYONE_ALIASES, wordBefore } from '../../model/mentions.ts';
 import { isInCode } from '../../model/text.ts';
-import { findPeople } from '../directory.ts';
 import { namedGroups, readMentionableGroups } from '../groups.ts';
 import { hasLevel2 } from '../server.ts';
 import { me, personOf } from '../session.ts';
@@ -17,7 +16,7 @@ import { Icon } from '../ui/icon.tsx';
 import { insert } from '../ui/insert.ts';
 import { detailsOf, nameOf } from '../ui/name.ts';
 import { t } from '../words.ts';
-import { writingExtras } from '../writing/lazy.ts';
+import { loadExtras, writingExtras } from '../writing/lazy.ts';
 import { isNonMember, membersOf, readMembers } from './members.ts';
 
 const MAX_SUGGESTIONS = 7;
@@ -177,7 +176,7 @@ async function people(room: string, word: string): Promise<Suggestion[]> {
 }
 
 async function nonMembers(room: string, word: string): Promise<Suggestion[]> {
-  await readMembers(room);
+  const [{ findPeople }] = await Promise.all([loadExtras(), readMembers(room)]);
   const here = new Set(membersOf(room).map(({ id }) => id)).add(me.peek());
   return (await findPeople(word.trim()))
     .filter(person => !here.has(person.id ?? '') && completes(nameOf(person), word))

@@ -4,6 +4,7 @@ import '../../styles/writing.css';
 import './background-sync.ts';
 import { loadTranslations } from '../words.ts';
 
+export { findPeople } from '../directory.ts';
 export { PaletteDialog } from '../palette-dialog.tsx';
 export { ThreadResizer } from '../panel/resizer.tsx';
 export { RemoveDialog } from '../room/remove-dialog.tsx';

@@ -1,1 +1,0 @@
-import{Hn as e}from"./common-DAKb8pvX.js";var t=t=>e(t).replace(/(^|[ -])\p{Ll}/gu,e=>e.toUpperCase());export{t};

@@ -1,1 +1,0 @@
-import{Di as e,Ei as t,Fr as n,R as r,Ut as i,_i as a,_o as o,_r as s,gi as c,ki as l,n as u,ro as d,t as f}from"./common-DAKb8pvX.js";var p=i.peek().language,m=t(p?[p]:navigator.languages);await l(m),n(sessionStorage.getItem(`hansard.token`)??void 0),addEventListener(`click`,a),d(),f(),r(),o(s(u,{}),document.body),navigator.serviceWorker?.register(c(e())).catch(()=>void 0);

@@ -1,0 +1,1 @@
+export{y as save}from"./common-KTg-QYNv.js";

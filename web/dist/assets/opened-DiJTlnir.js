@@ -1,1 +1,0 @@
-export{y as save}from"./common-DWJEjEsf.js";
