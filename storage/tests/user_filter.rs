@@ -1,4 +1,4 @@
-//! Tests that a scan of one user's rows finds them all, and does not reach the engine if the user has none.
+//! Tests that a read of one user's rows finds them all, and does not reach the engine if the user has none.
 
 mod common;
 
@@ -59,4 +59,26 @@ fn users_without_rows_cost_no_scans_and_no_user_is_missed() {
     assert!((1..=1_000).all(|number| rooms_of(&shard, USERS + number) == 0));
     let scans = scans_so_far() - before;
     assert!(scans <= 50, "{scans} scans for 1,000 absent users");
+}
+
+#[test]
+fn absent_rows_cost_no_lookups_and_no_row_is_missed() {
+    let rig = Rig::new(WriterMode::Inline);
+    let store = rig.open();
+    let shard = store.shard(id(3)).unwrap();
+    append(&shard, &entries(1, 1, 3));
+    let mention = |number| Change { table: Table::Mentioned, ..joined(number) };
+    let is_mentioned =
+        |number| shard.rows().for_reader().get(Table::Mentioned, &mention(number).key).unwrap().is_some();
+    shard.rows().commit((0..USERS).map(mention).collect(), mark(1, 1)).unwrap();
+    assert!((0..USERS).all(is_mentioned));
+    assert_eq!(count(&shard, 0, u128::MAX), 0, "a table without rows");
+    shard.rows().commit(vec![mention(USERS), joined(0)], mark(1, 2)).unwrap();
+    assert!(is_mentioned(USERS) && count(&shard, 0, u128::MAX) == 1, "rows that were committed later");
+
+    let bytes_so_far = || store.stats().state_bytes_read.load(Ordering::Relaxed);
+    let before = bytes_so_far();
+    assert!(!(1..=1_000).any(|number| is_mentioned(USERS + number)));
+    let lookups = (bytes_so_far() - before) / 32;
+    assert!(lookups <= 50, "{lookups} lookups for 1,000 absent rows");
 }

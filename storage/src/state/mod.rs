@@ -21,7 +21,7 @@ use crate::log::Front;
 use crate::mark::{AppliedMark, LogPosition};
 use crate::stats::Stats;
 use directory::{Keyspace, PREFIX, row_key};
-use tables::{ShardTables, Tables};
+use tables::{CurrentGeneration, ShardTables, Tables};
 
 /// A handle to the rows of one shard. Clones refer to the same rows.
 #[derive(Clone)]
@@ -154,6 +154,22 @@ fn check_scan(tables: &Tables, scanned: Result<(), EngineError>, is_reader: bool
     }
 }
 
+impl ShardRows {
+    /// Applying entries does not use the filter, so that all replicas read the same rows in the same way.
+    fn is_ruled_out(
+        &self,
+        current: &CurrentGeneration,
+        table: Table,
+        keys: (&[u8], Option<&[u8]>),
+    ) -> Result<bool, StoreError> {
+        if !self.is_reader {
+            return Ok(false);
+        }
+        let is_empty = current.users.rules_out((self.tables.engine.as_ref(), current.row.keyspace), table, keys);
+        is_empty.map_err(|error| self.tables.read_failed(error, true))
+    }
+}
+
 impl Rows for ShardRows {
     type Error = StoreError;
 
@@ -161,6 +177,9 @@ impl Rows for ShardRows {
         let current = self.shard.current();
         if current.removed {
             return Err(StoreError::ShardGone);
+        }
+        if self.is_ruled_out(&current, table, (key, None))? {
+            return Ok(None);
         }
         let (keyspace, engine) = (current.row.keyspace, self.tables.engine.as_ref());
         let row =
@@ -187,12 +206,8 @@ impl Rows for ShardRows {
             return Err(StoreError::ShardGone);
         }
         let (keyspace, engine) = (current.row.keyspace, self.tables.engine.as_ref());
-        // Applying entries does not use the filter, so that all replicas read the same rows in the same way.
-        if self.is_reader {
-            let is_empty = current.users.rules_out((engine, keyspace), table, (from, to));
-            if is_empty.map_err(|error| self.tables.read_failed(error, true))? {
-                return Ok(());
-            }
+        if self.is_ruled_out(&current, table, (from, Some(to)))? {
+            return Ok(());
         }
         Stats::add(&self.tables.stats().state_scans, 1);
         let (from, to) = range(keyspace, table, from, to);
