@@ -31,4 +31,5 @@ mod placement;
 mod roles;
 mod signals;
 mod slow_disks;
+mod slow_reads;
 mod status;

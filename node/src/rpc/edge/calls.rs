@@ -27,7 +27,7 @@ use crate::{
     rpc::{
         caller::{self, Principal, no_principal},
         follower_reads, refusals,
-        replicas::addressed_shard,
+        replicas::{self, addressed_shard},
         reply,
     },
     shard::{RefusalReport, ShardHandle},
@@ -133,6 +133,12 @@ async fn dispatch(node: &Arc<Node>, call: wire::NodeCall, confirmed: Confirmed) 
     }
 }
 
+/// Replies once the reads that are already queued have started. Routers limit their reads by the delay of pings. If a
+/// ping passed the queue, they would send more reads than the node can serve before they time out (ADR 60).
+async fn ping(node: &Node) -> Result<wire::Done, Status> {
+    replicas::replica(node)?.read_applied(|_| Ok(wire::Done::default())).await.map_err(reply::reading)
+}
+
 /// Returns the handler of a call that needs no principal, or `None` for any other call.
 fn before_sign_in<'a>(
     node: &'a Arc<Node>,
@@ -143,7 +149,7 @@ fn before_sign_in<'a>(
 ) -> Result<Option<Handler<'a>>, Status> {
     Ok(Some(match body {
         Call::ResolvePerson(params) => handler(people::resolve(node, principal, params), Outcome::Person),
-        Call::Ping(_) => handler(ready(Ok(wire::Done::default())), Outcome::Done),
+        Call::Ping(_) => handler(ping(node), Outcome::Done),
         Call::ChangeMeta(params) => handler(accounts::change(node, principal, params), Outcome::MetaChanged),
         Call::FindAccounts(params) => handler(accounts::find(node, principal, params), Outcome::People),
         Call::TakeTurn(params) => handler(coordination::take_turn(node, params), Outcome::Turn),

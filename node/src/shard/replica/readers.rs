@@ -16,6 +16,9 @@ const THREADS: usize = 8;
 /// The maximum number of running or queued reads. Further callers wait for a permit.
 const MAX_PENDING: usize = 5 * THREADS;
 
+/// With this nice value, all threads together get about as much of a busy machine as one thread that handles messages.
+const NICE: i32 = 10;
+
 type Read = Box<dyn FnOnce() + Send>;
 
 /// A node's pool of reader threads. They exit when the pool is dropped.
@@ -41,8 +44,10 @@ impl Readers {
         let permit = self.permits.clone().acquire_owned().await.expect("the semaphore is never closed");
         let (sender, receiver) = oneshot::channel();
         let job = move || {
-            // The caller may have given up.
-            let _ = sender.send(read());
+            // The caller may give up before or during the read.
+            if !sender.is_closed() {
+                let _ = sender.send(read());
+            }
             drop(permit);
         };
         reads.try_send(Box::new(job)).expect("a permit guarantees queue space, and the threads outlive the sender");
@@ -55,6 +60,7 @@ fn threads() -> crossbeam_channel::Sender<Read> {
     for _ in 0..THREADS {
         let queue = queue.clone();
         let work = move || {
+            hansard_os::process::set_thread_nice(NICE);
             for read in queue {
                 // A panic must not end the thread, which serves other reads too.
                 let _ = catch_unwind(AssertUnwindSafe(read));

@@ -1,7 +1,8 @@
 //! Decides how many reads a link may have in flight, from the round-trip time of pings (ADR 60).
 //!
-//! A ping passes through the same run queues and sockets as a proposal, and waits for no quorum. A late ping therefore
-//! shows that reads delay proposals. Reads that only wait for a distant node or a stalled shard do not delay it.
+//! A ping passes through the same run queues and sockets as a proposal, and through the node's queue of row reads. It
+//! waits for no quorum. A late ping therefore shows that reads delay proposals or each other. Reads that only wait for a
+//! distant node or a stalled shard do not delay it.
 
 use std::time::Duration;
 
