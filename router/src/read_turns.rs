@@ -59,6 +59,14 @@ impl ReadTurns {
 }
 
 impl QueuePosition {
+    /// Joins the queue of `next` only after this turn has come.
+    pub(crate) fn followed_by(self, next: Self) -> Self {
+        Self(Box::pin(async move {
+            self.0.await;
+            next.0.await;
+        }))
+    }
+
     /// Waits for the session's turn. After [`WAIT_TIMEOUT`], returns the place instead: the caller then refuses its
     /// waiting calls with [`overloaded`], and waits again.
     pub(crate) async fn wait(mut self) -> Option<Self> {
@@ -101,6 +109,14 @@ mod tests {
         };
         let ((waited, _), ()) = tokio::join!(wait_for_turn(turns.join()), drain);
         assert!((MAX_ROUND_DELAY / 2..=MAX_ROUND_DELAY / 2 + BACKLOG_CHECK_INTERVAL).contains(&waited), "{waited:?}");
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn backlog_of_a_connection_holds_back_only_its_own_sessions() {
+        let (of_router, of_trunk) = (ReadTurns::new(|| false), ReadTurns::new(|| true));
+        let on_trunk = wait_for_turn(of_trunk.join().followed_by(of_router.join()));
+        let ((on_trunk, _), (elsewhere, _)) = tokio::join!(on_trunk, wait_for_turn(of_router.join()));
+        assert!(on_trunk >= MAX_ROUND_DELAY && elsewhere.is_zero(), "{on_trunk:?}, {elsewhere:?}");
     }
 
     #[tokio::test(start_paused = true)]

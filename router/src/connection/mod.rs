@@ -21,6 +21,7 @@ pub(crate) use driver::Driver;
 pub(crate) use io::{Disconnected, Outbound, Transport};
 
 use crate::edge::Edge;
+use crate::read_turns::{QueuePosition, ReadTurns};
 
 /// The state shared by all sessions of one connection.
 pub(crate) struct Connection {
@@ -31,14 +32,35 @@ pub(crate) struct Connection {
     sessions: Gauge,
     frames_in: Counter,
     frames_out: Counter,
+    /// A queue that sessions pass before that of the router.
+    read_turns: Option<ReadTurns>,
 }
 
 impl Connection {
     pub(crate) fn new(edge: Arc<Edge>, peer: PeerInfo, codec: Codec, carrier: Carrier) -> Arc<Self> {
+        Self::with_read_turns(edge, peer, codec, carrier, None)
+    }
+
+    /// Like [`Connection::new`], for a connection that can have a backlog of its own.
+    pub(crate) fn with_read_turns(
+        edge: Arc<Edge>,
+        peer: PeerInfo,
+        codec: Codec,
+        carrier: Carrier,
+        read_turns: Option<ReadTurns>,
+    ) -> Arc<Self> {
         let sessions = edge.metrics.sessions.get_or_create_owned(&carrier);
         let frames_in = edge.metrics.frames_in.get_or_create_owned(&carrier);
         let frames_out = edge.metrics.frames_out.get_or_create_owned(&carrier);
-        Arc::new(Self { edge, peer, codec, carrier, sessions, frames_in, frames_out })
+        Arc::new(Self { edge, peer, codec, carrier, sessions, frames_in, frames_out, read_turns })
+    }
+
+    fn queue_for_reads(&self) -> QueuePosition {
+        let of_router = self.edge.admission.read_turns.join();
+        match &self.read_turns {
+            Some(own) => own.join().followed_by(of_router),
+            None => of_router,
+        }
     }
 }
 

@@ -235,7 +235,7 @@ impl Performer {
     fn defer(&mut self, read: Effect) {
         self.work().deferred.push(read);
         if self.read_turn == ReadTurn::NotRequested {
-            self.wait_for_turn(self.connection.edge.admission.read_turns.join());
+            self.wait_for_turn(self.connection.queue_for_reads());
         }
     }
 

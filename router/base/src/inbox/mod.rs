@@ -106,6 +106,27 @@ struct State {
     syncs_rooms: bool,
 }
 
+impl State {
+    fn push_soft(&mut self, soft: SoftEvent) {
+        let queue = &mut self.contents.soft;
+        queue.push_back(soft);
+        if queue.len() <= INBOX_SIGNALS {
+            return;
+        }
+        let lowest = queue.iter().enumerate().min_by_key(|(_, soft)| soft.rank()).map(|(at, _)| at);
+        let dropped = lowest.and_then(|at| queue.remove(at));
+        let resync = SoftEvent::Own(OwnUpdate::RESYNC);
+        if self.syncs_rooms && matches!(dropped, Some(SoftEvent::Own(_))) && !queue.contains(&resync) {
+            queue[0] = resync;
+        }
+        let all_profiles = SoftEvent::Profile(None);
+        if matches!(dropped, Some(SoftEvent::Profile(_))) && !queue.contains(&all_profiles) {
+            // This exceeds the limit by at most one event.
+            queue.push_back(all_profiles);
+        }
+    }
+}
+
 impl Inbox {
     pub fn new(session: u64) -> Self {
         Self { session, state: Mutex::default() }
@@ -141,45 +162,29 @@ impl Inbox {
 
     /// Queues a soft event, replacing one that it supersedes. On overflow, drops the oldest event of the lowest rank.
     pub fn soft(&self, soft: SoftEvent) {
-        wake(self.queue_soft(soft));
-    }
-
-    /// Like [`Inbox::soft`], but wakes the session only if the queue is half full. Returns true for the first event in
-    /// the queue: the caller must then wake the session soon.
-    pub fn soft_later(&self, soft: SoftEvent) -> bool {
-        let state = self.queue_soft(soft);
-        let queued = state.contents.soft.len();
-        if queued >= INBOX_SIGNALS / 2 {
-            wake(state);
-        }
-        queued == 1
-    }
-
-    fn queue_soft(&self, soft: SoftEvent) -> MutexGuard<'_, State> {
         let mut state = self.lock();
-        let (syncs_rooms, contents) = (state.syncs_rooms, &mut state.contents);
-        if let Some(before) = contents.soft.iter_mut().find(|before| soft.replaces(before)) {
+        if let Some(before) = state.contents.soft.iter_mut().rfind(|before| soft.replaces(before)) {
             // Read marks arrive both from routers and from nodes, so they may be out of order.
             if soft.read_seq() >= before.read_seq() {
                 *before = soft;
             }
         } else {
-            contents.soft.push_back(soft);
-            if contents.soft.len() > INBOX_SIGNALS {
-                let lowest = (0..contents.soft.len()).min_by_key(|at| contents.soft[*at].rank());
-                let dropped = lowest.and_then(|at| contents.soft.remove(at));
-                let resync = SoftEvent::Own(OwnUpdate::RESYNC);
-                if syncs_rooms && matches!(dropped, Some(SoftEvent::Own(_))) && !contents.soft.contains(&resync) {
-                    contents.soft[0] = resync;
-                }
-                let all_profiles = SoftEvent::Profile(None);
-                if matches!(dropped, Some(SoftEvent::Profile(_))) && !contents.soft.contains(&all_profiles) {
-                    // This exceeds the limit by at most one event.
-                    contents.soft.push_back(all_profiles);
-                }
-            }
+            state.push_soft(soft);
         }
-        state
+        wake(state);
+    }
+
+    /// Queues a presence event during a burst. It skips the search for an event to replace, and wakes the session only
+    /// if the queue is half full. Returns true for the first event in the queue: the caller must then wake the session
+    /// soon.
+    pub fn soft_later(&self, soft: SoftEvent) -> bool {
+        let mut state = self.lock();
+        state.push_soft(soft);
+        let queued = state.contents.soft.len();
+        if queued >= INBOX_SIGNALS / 2 {
+            wake(state);
+        }
+        queued == 1
     }
 
     /// Orders the session to close; the first order wins.

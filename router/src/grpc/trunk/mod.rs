@@ -34,12 +34,16 @@ use tonic::{Code, Request, Response, Streaming};
 use super::queue::{QueueReceiver, queue};
 use crate::connection::{Connection, Disconnected};
 use crate::edge::Edge;
+use crate::read_turns::ReadTurns;
 use batch::Batch;
 use channel::Channel;
 use ready::ReadyQueue;
 
 /// The maximum number of sessions driven before the trunk reads again and yields to other tasks.
 const SESSIONS_AT_ONCE: usize = 256;
+/// The maximum number of messages read before sessions are driven again. A frame that is still in the stream waits for
+/// the earlier frames of all sessions, but once it is read, it waits only for its own session's turn.
+const MESSAGES_AT_ONCE: usize = 32;
 
 /// Starts a trunk over a bidirectional stream.
 ///
@@ -54,13 +58,19 @@ pub(super) async fn open(
     let peer = peer.ok_or_else(|| tonic::Status::internal("the trunk has no connection information"))?;
     let credential = admit(&edge, &headers.into_headers(), &peer).await.map_err(|status| to_tonic(&status))?;
     let (outbound, response) = queue();
+    // Sessions that wait for this trunk's task do not delay pings, so the router's own queue does not notice them.
+    let ready = Arc::<ReadyQueue>::default();
+    let read_turns = ReadTurns::new({
+        let ready = ready.clone();
+        move || ready.waiting() > SESSIONS_AT_ONCE
+    });
     let trunk = Trunk {
-        connection: Connection::new(edge, peer, Codec::Proto, Carrier::TRUNK),
+        connection: Connection::with_read_turns(edge, peer, Codec::Proto, Carrier::TRUNK, Some(read_turns)),
         credential,
         inbound,
         batch: Batch::new(outbound),
         channels: HashMap::new(),
-        ready: Arc::default(),
+        ready,
         unread_bytes: 0,
         draining: None,
         stalled: None,
@@ -142,10 +152,16 @@ impl Trunk {
         }
     }
 
-    /// Reads one message and drives some sessions. Ready if there may be more to do.
+    /// Reads some messages and drives some sessions. Ready if there may be more to do.
     fn poll_step(&mut self, cx: &mut Context<'_>) -> Poll<Result<(), Ending>> {
         ready!(self.poll_capacity(cx))?;
-        let read = self.poll_read(cx)?;
+        let mut read = self.poll_read(cx)?;
+        for _ in 1..MESSAGES_AT_ONCE {
+            if read.is_pending() || self.unread_bytes >= TRUNK_INBOUND_BYTES / 2 {
+                break;
+            }
+            read = self.poll_read(cx)?;
+        }
         for _ in 0..SESSIONS_AT_ONCE {
             // Once Tokio's cooperative budget is exhausted, everything that a session polls returns `Pending`.
             if !coop::has_budget_remaining() {

@@ -31,6 +31,10 @@ impl ReadyQueue {
         number
     }
 
+    pub(super) fn waiting(&self) -> usize {
+        self.lock().numbers.len()
+    }
+
     fn lock(&self) -> MutexGuard<'_, State> {
         self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }
