@@ -29,7 +29,7 @@ const LAYERS: [(&str, &[&str]); 45] = [
     ("antivirus", &["zip"]),
     ("dlp", &[]),
     ("files", &["objects"]),
-    ("node", &["domain", "evidence", "failpoint", "policy", "proto", "runtime", "storage"]),
+    ("node", &["domain", "evidence", "failpoint", "os", "policy", "proto", "runtime", "storage"]),
     ("base", &["domain", "failpoint", "ldap", "proto", "runtime"]),
     ("session", &["domain", "proto", "router-base", "runtime"]),
     ("identity", &["domain", "ldap", "proto", "router-base", "runtime"]),

@@ -246,7 +246,7 @@ fn filling_a_room_costs_each_follower_one_gap() {
         hubs.read(room(1), inbox.session, seq, 9);
         members.push((inbox, seq));
     }
-    assert!(members.iter().all(|(inbox, _)| inbox.take().updated_rooms.is_empty()), "joins wake nobody");
+    assert!(members.iter().all(|(inbox, _)| inbox.take().updated_rooms.is_empty()), "joins wake no follower");
     assert_eq!(read(&hubs, 1, MEMBERS - 2).unwrap().len(), 2, "other followers receive the joins");
 
     feed_message(&hubs, 1, MEMBERS + 1);

@@ -55,18 +55,33 @@ export function unseen(world: () => { cluster: Cluster; people: People }): void 
 
   /** Returns page options for a device whose network can be switched off. */
   async function switchable(context: TestContext) {
-    const address = world().cluster.pageUrl(0);
-    const proxy = await startProxy(address);
+    const proxy = await startProxy(world().cluster.pageUrl(0));
     context.after(proxy.close);
-    return { baseURL: proxy.address, down: proxy.pause, up: proxy.resume };
+    // A test can reach only a dedicated worker.
+    const prepare = async (page: Page): Promise<void> => {
+      await page.addInitScript(() => Reflect.deleteProperty(window, 'SharedWorker'));
+      await page.addInitScript(catchNotifications);
+    };
+    const down = async (page: Page): Promise<void> => {
+      // The session would otherwise fail over to a router that is not behind the proxy.
+      await page.workers()[0]?.evaluate(() => {
+        globalThis.WebSocket = class extends WebSocket {
+          constructor(_: string | URL, protocols?: string | string[]) {
+            super(`ws://${location.host}/v1/connect`, protocols);
+          }
+        };
+      });
+      proxy.pause();
+      await page.locator('.offline p').waitFor();
+    };
+    return { options: { baseURL: proxy.address, prepare }, down, up: proxy.resume };
   }
 
   test('unseen messages of a reconnect stay unread below the divider', async context => {
     const { cluster } = world();
-    const { baseURL, down, up } = await switchable(context);
-    const { room, page } = await openReadRoom(context, 'night shift', { baseURL });
-    down();
-    await page.locator('.offline p').waitFor();
+    const { options, down, up } = await switchable(context);
+    const { room, page } = await openReadRoom(context, 'night shift', options);
+    await down(page);
     await sendUnseen(room);
     up();
     await waitAtDivider(page.locator('.room-main'));
@@ -155,15 +170,13 @@ export function unseen(world: () => { cluster: Cluster; people: People }): void 
       cluster.call('udo', 'MessageService/SendMessage', { room, text, mentions: [person] });
     await mention(team, 'before the visit');
     await cluster.send('udo', muted, 'an alert');
-    const { baseURL, down, up } = await switchable(context);
-    const prepare = (page: Page) => page.addInitScript(catchNotifications);
-    const page = await open(context, 'uma', { path: '/drafts', baseURL, prepare });
+    const { options, down, up } = await switchable(context);
+    const page = await open(context, 'uma', { path: '/drafts', ...options });
     await roomLink(page, muted).getByRole('img', { name: 'Muted' }).waitFor();
     await page.waitForFunction(() => document.title.startsWith('(1) '));
     assert.equal(await roomLink(page, muted).getAttribute('class'), 'room-link');
 
-    down();
-    await page.locator('.offline p').waitFor();
+    await down(page);
     const { room } = await cluster.call<{ room: { id: string } }>('udo', 'RoomService/OpenDirectRoom', { person });
     for (const text of ['first DM', 'second DM']) await cluster.send('udo', room.id, text);
     await mention(team, 'a mention');
