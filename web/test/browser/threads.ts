@@ -60,7 +60,7 @@ export function threads(world: () => { cluster: Cluster; people: People }): void
     await Promise.all([alice, bob, carol].map(page => page.context().close()));
   });
 
-  test('a link to a reply opens its thread on a phone and marks it as read', async () => {
+  test('a link to a reply opens its thread on a phone, and leaves the skipped replies unread', async () => {
     const { cluster, people } = world();
     const room = await cluster.createRoom('long thread', ['alice', 'bob']);
     const root = await cluster.send('alice', room, 'Ideas?');
@@ -73,6 +73,11 @@ export function threads(world: () => { cluster: Cluster; people: People }): void
     );
     const alice = await people.openAs('alice', { path: `/rooms/${room}/${root + replies}`, ...PHONE });
     await waitUntilInView(alice.locator('.thread .message.sought'));
+    await alice.getByRole('button', { name: 'Close' }).tap();
+    await alice.getByRole('button', { name: `${replies} replies` }).tap();
+    await waitUntilInView(alice.locator('.thread .new-line'));
+    assert.ok((await cluster.unreadCount('alice', room)) > 0);
+    await alice.locator('.thread').getByRole('button', { name: 'Jump to latest' }).tap();
     await cluster.waitUntilRead('alice', room);
     await alice.getByRole('button', { name: 'Close' }).tap();
     await alice.getByRole('button', { name: `${replies} replies` }).waitFor();
