@@ -1,7 +1,6 @@
 //! Parses ids, and computes short digests of texts.
 
 use anyhow::{Context, Result, ensure};
-use data_encoding::HEXLOWER;
 
 /// Parses an id of 32 hexadecimal digits.
 pub fn hex_id(text: &str) -> Result<u128> {
@@ -9,12 +8,16 @@ pub fn hex_id(text: &str) -> Result<u128> {
     u128::from_str_radix(text, 16).with_context(|| format!("{text:?} is no id of 32 hexadecimal digits"))
 }
 
-/// Decodes hexadecimal digits, replacing the content of `out`.
+/// Decodes hexadecimal digits, replacing the content of `out`. With `data_encoding`, which the local profile optimises
+/// for size, this took a quarter of a check.
 pub(crate) fn unhex(text: &str, out: &mut Vec<u8>) -> Result<()> {
-    out.resize(HEXLOWER.decode_len(text.len()).context("an odd number of hexadecimal digits")?, 0);
-    HEXLOWER
-        .decode_mut(text.as_bytes(), out)
-        .map_err(|error| anyhow::anyhow!("no hexadecimal digits: {:?}", error.error))?;
+    let (pairs, rest) = text.as_bytes().as_chunks::<2>();
+    ensure!(rest.is_empty(), "an odd number of hexadecimal digits");
+    let is_valid = text.bytes().fold(true, |all, digit| all & matches!(digit, b'0'..=b'9' | b'a'..=b'f'));
+    ensure!(is_valid, "no hexadecimal digits");
+    let value = |digit: u8| (digit & 0xf) + 9 * (digit >> 6);
+    out.clear();
+    out.extend(pairs.iter().map(|[high, low]| (value(*high) << 4) | value(*low)));
     Ok(())
 }
 
@@ -35,7 +38,9 @@ mod tests {
         let mut bytes = vec![9; 9];
         unhex("00ff10", &mut bytes).unwrap();
         assert_eq!(bytes, [0, 255, 16]);
-        assert!(unhex("0g", &mut bytes).is_err());
+        unhex("9ab0", &mut bytes).unwrap();
+        assert_eq!(bytes, [0x9a, 0xb0]);
+        assert!(["0g", "0A", "abc"].iter().all(|text| unhex(text, &mut bytes).is_err()));
     }
 
     #[test]
