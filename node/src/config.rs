@@ -106,7 +106,7 @@ pub struct NodeConfig {
 /// docs/load-test/performance.md).
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Memory {
-    /// The cache for blocks of the state, with their indexes and filters. It serves repeated reads.
+    /// The caches for repeated reads: one for single rows, and one for blocks of the state with their indexes and filters.
     pub block_cache: usize,
     /// The buffers for rows that are not flushed to disk yet, for all shards. There are three buffers, each a third of
     /// this size.
@@ -123,6 +123,11 @@ impl Memory {
         // Only the block cache gains from a budget above 2 GiB.
         let part = bytes.min(2 << 30) / 32;
         Self { block_cache: bytes / 8, write_buffers: 3 * part, log_cache: part, shard_cache: part / 4 }
+    }
+
+    /// The part of `block_cache` that holds single rows.
+    pub(crate) fn row_cache(&self) -> usize {
+        self.block_cache / 4
     }
 }
 
@@ -181,8 +186,8 @@ impl NodeConfig {
     }
 
     pub fn engine_options(&self) -> RocksOptions {
-        let blob_files = self.blob_files;
-        RocksOptions { blob_files, ..RocksOptions::bounded(self.memory.write_buffers, self.memory.block_cache) }
+        let block_cache = self.memory.block_cache - self.memory.row_cache();
+        RocksOptions { blob_files: self.blob_files, ..RocksOptions::bounded(self.memory.write_buffers, block_cache) }
     }
 
     /// Returns the timing and limits of the node's Raft groups.

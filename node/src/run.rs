@@ -283,6 +283,7 @@ async fn open(config: &NodeConfig, seams: &Seams, peers: &PeerClients) -> Result
     let options = Options {
         keys: config.keys.clone(),
         tail_cache_bytes: memory.log_cache,
+        row_cache_bytes: memory.row_cache(),
         // Target twice the retained log size, so that few entries are rewritten shortly before they are purged.
         log_target_bytes: config.log_bytes.saturating_mul(2),
         // Flush shortly before RocksDB finds the first of its three write buffers full, filter and index included.

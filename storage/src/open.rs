@@ -22,6 +22,7 @@ use crate::shard::{Durable, ShardStore};
 use crate::state::ShardRows;
 use crate::state::directory::{self, ListedShard};
 use crate::state::former_replica::FormerReplica;
+use crate::state::row_cache::RowCache;
 use crate::state::tables::Tables;
 use crate::stats::Stats;
 use crate::store::Inner;
@@ -87,7 +88,7 @@ pub(crate) fn open(options: &Options, seams: Seams) -> Result<Inner, OpenError> 
     let next = directory::next_keyspace(engine.as_ref()).map_err(unreadable)?;
     let pending_erasures = directory::pending_erasures(engine.as_ref()).map_err(unreadable)?;
     let tables = Arc::new(Tables::new(
-        engine,
+        (engine, RowCache::new(options.row_cache_bytes)),
         next,
         pending_erasures,
         encryptor.clone(),

@@ -66,6 +66,8 @@ pub struct Options {
     pub batch_bytes: usize,
     /// The cache size for recent entries of all shards. Entries that are not on disk yet may exceed it.
     pub tail_cache_bytes: usize,
+    /// The cache size for the rows that readers look up most often.
+    pub row_cache_bytes: usize,
     /// How long the writer must be idle before it syncs the tail mark separately.
     pub idle_mark_after: Duration,
     /// A background flush starts once this many bytes have been written to the state since the last flush.
@@ -100,6 +102,7 @@ impl Options {
             queue_bytes: 64 << 20,
             batch_bytes: 8 << 20,
             tail_cache_bytes: 64 << 20,
+            row_cache_bytes: 24 << 20,
             idle_mark_after: Duration::from_millis(5),
             flush_after_bytes: 64 * MIB,
             flush_after_log_bytes: 256 * MIB,
@@ -117,6 +120,7 @@ impl Options {
             log_target_bytes: 1 << 20,
             batch_bytes: 32 << 10,
             tail_cache_bytes: 64 << 10,
+            row_cache_bytes: 256 << 10,
             flush_after_bytes: 1 << 20,
             flush_after_log_bytes: 1 << 20,
             ballast_bytes: 0,

@@ -316,9 +316,10 @@ impl Store {
         Ok(self.inner.tables.engine.bytes()? + self.inner.tables.unflushed())
     }
 
-    /// Returns the memory that the engine uses.
+    /// Returns the memory that the engine uses. Cached rows count as part of its block cache.
     pub fn engine_memory(&self) -> EngineMemory {
-        self.inner.tables.engine.memory()
+        let memory = self.inner.tables.engine.memory();
+        EngineMemory { block_cache: memory.block_cache + self.inner.tables.rows.bytes() as u64, ..memory }
     }
 
     /// Whether a read of the state has failed since the store was opened.
@@ -334,6 +335,7 @@ impl Store {
     /// Empties the read cache, whose intact blocks would hide damaged files from a verification.
     pub fn clear_cache(&self) {
         self.inner.tables.engine.clear_cache();
+        self.inner.tables.rows.clear();
     }
 
     /// Returns the shards whose old entries keep the log larger than `bytes`, counted in whole segments. Purging each

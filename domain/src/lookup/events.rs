@@ -62,6 +62,12 @@ pub(crate) fn event<R: Rows>(rows: &R, room: RoomId, seq: u64) -> Result<Option<
     Ok(block(rows, room, seq)?.map(|block| expect_intact(block.get(seq), Table::Event)))
 }
 
+/// Like [`event`], for an entry that usually ends its block. Looking up that block by its key is cheaper than a scan.
+pub(crate) fn last_in_block<R: Rows>(rows: &R, room: RoomId, seq: u64) -> Result<Option<EventRow>, R::Error> {
+    let Some(value) = rows.get(Table::Event, &keys::event(room, seq))? else { return event(rows, room, seq) };
+    Ok(Some(expect_intact(EventBlock::decode(seq, &value).and_then(|block| block.get(seq)), Table::Event)))
+}
+
 fn last_of<R: Rows>(rows: &R, room: RoomId, seq: u64) -> Result<Option<u64>, R::Error> {
     Ok(block(rows, room, seq)?.map(|block| block.last()))
 }

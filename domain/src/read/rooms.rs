@@ -6,6 +6,7 @@ use crate::base::ids::{PersonId, RoomId};
 use crate::base::refusal::Refusal;
 use crate::crypto::envelope::Body;
 use crate::limits::MAX_PAGE;
+use crate::lookup::events::last_in_block;
 use crate::lookup::listing::Listing;
 use crate::model::content::Content;
 use crate::model::member::Member;
@@ -134,7 +135,7 @@ pub(super) fn view<R: Rows>(
     };
 
     let name_seq = name_seq(room, head);
-    let named = super::event(rows, id, name_seq)?;
+    let named = last_in_block(rows, id, name_seq)?;
     let topic = match room.topic_seq {
         // Most rooms keep the name and topic that they were created with.
         seq if seq == name_seq => named.as_ref().and_then(|row| labels::content(row).topic),

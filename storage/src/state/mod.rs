@@ -3,6 +3,7 @@
 pub(crate) mod directory;
 pub(crate) mod former_replica;
 pub(crate) mod pending_erasures;
+pub(crate) mod row_cache;
 pub(crate) mod tables;
 mod user_filter;
 mod verify;
@@ -182,8 +183,10 @@ impl Rows for ShardRows {
             return Ok(None);
         }
         let (keyspace, engine) = (current.row.keyspace, self.tables.engine.as_ref());
-        let row =
-            engine.get(&row_key(keyspace, table as u8, key)).inspect(|row| self.tables.count_read(key, row.as_deref()));
+        let stored_key = row_key(keyspace, table as u8, key);
+        let read = || engine.get(&stored_key).inspect(|row| self.tables.count_read(key, row.as_deref()));
+        // Applying entries has its own cache, and would only displace the rows of readers.
+        let row = if self.is_reader { self.tables.rows.get(&stored_key, read) } else { read() };
         let row = row
             .and_then(|row| decrypt_value(self.tables.encryptor.as_deref(), engine, keyspace, (table as u8, key), row));
         row.map_err(|error| self.tables.read_failed(error, self.is_reader))

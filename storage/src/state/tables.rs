@@ -12,6 +12,7 @@ use hansard_failpoint::{self as failpoint, Point};
 use super::directory::{self, Keyspace, ListedShard, ShardRow};
 use super::former_replica::FormerReplica;
 use super::pending_erasures::PendingErasures;
+use super::row_cache::RowCache;
 use super::user_filter::UserFilter;
 use crate::disk::DiskLock;
 use crate::encryption::Encryptor;
@@ -91,6 +92,7 @@ impl ShardTables {
 /// The tables of all shards on this node.
 pub(crate) struct Tables {
     pub(crate) engine: Arc<dyn Engine>,
+    pub(crate) rows: RowCache,
     shards: Mutex<BTreeMap<ShardId, Arc<ShardTables>>>,
     next_keyspace: Mutex<Keyspace>,
     /// Held during a flush, so that marks are published in order.
@@ -108,7 +110,7 @@ pub(crate) struct Tables {
 
 impl Tables {
     pub(crate) fn new(
-        engine: Arc<dyn Engine>,
+        (engine, rows): (Arc<dyn Engine>, RowCache),
         next: Keyspace,
         pending_erasures: Option<PendingErasures>,
         encryptor: Option<Arc<Encryptor>>,
@@ -120,6 +122,7 @@ impl Tables {
             pending_erasures: Mutex::new(pending_erasures),
             encryptor,
             engine,
+            rows,
             shards: Mutex::default(),
             next_keyspace: Mutex::new(next),
             flushing: Mutex::new(()),
@@ -191,6 +194,7 @@ impl Tables {
     /// Like `write`, but returns the number of bytes written.
     fn write_counted(&self, ops: Vec<WriteOp>) -> Result<u64, StoreError> {
         let bytes: usize = ops.iter().map(op_bytes).sum();
+        let _writing = self.rows.begin_write(&ops);
         engine_failpoint(Point::StateWrite)
             .and_then(|()| self.engine.write(WriteBatch { ops }))
             .map_err(|e| self.failed(e))?;
