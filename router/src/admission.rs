@@ -13,6 +13,7 @@ use hansard_router_base::{reason, refuse};
 use hansard_router_identity::context::Identity;
 use hansard_runtime::net::PeerInfo;
 use hansard_runtime::shares::{Share, Shares};
+use hansard_runtime::turnstile::Turnstile;
 use http::HeaderMap;
 use tokio::sync::Semaphore;
 use tokio::time::Instant;
@@ -22,6 +23,9 @@ use tracing::Span;
 use crate::hellos::HelloQueue;
 use crate::read_turns::ReadTurns;
 
+/// The maximum number of unary calls that wait to be authenticated. Further calls do not wait.
+const MAX_ARRIVALS: usize = 65_536;
+
 /// Authenticates callers and limits their calls in flight. A call over a limit is refused immediately.
 pub(crate) struct AdmissionControl {
     identity: Arc<Identity>,
@@ -29,6 +33,8 @@ pub(crate) struct AdmissionControl {
     hellos: HelloQueue,
     /// Sessions that wait to make their first read.
     pub(crate) read_turns: ReadTurns,
+    /// Paces the checks of unary calls, so that a burst of them does not run ahead of other users' messages.
+    arrivals: Turnstile,
     calls: Arc<Semaphore>,
     per_person: Shares<PersonId>,
     /// Limits how many collection archives are being built or sent at once.
@@ -40,7 +46,8 @@ impl AdmissionControl {
         let [calls, archives] = [UNARY_CALLS, ARCHIVES].map(|limit| Arc::new(Semaphore::new(limit)));
         let upstream = identity.upstream.clone();
         let (hellos, read_turns) = (HelloQueue::new(), ReadTurns::new(move || upstream.has_read_backlog()));
-        Self { identity, hellos, read_turns, calls, per_person: Shares::new(UNARY_CALLS_PER_PERSON), archives }
+        let (arrivals, per_person) = (Turnstile::new(MAX_ARRIVALS), Shares::new(UNARY_CALLS_PER_PERSON));
+        Self { identity, hellos, read_turns, arrivals, calls, per_person, archives }
     }
 
     /// Authenticates a session's `hello`, after waiting for its turn.
@@ -79,6 +86,7 @@ impl AdmissionControl {
         peer: Option<&PeerInfo>,
         wants_status: bool,
     ) -> Result<(Principal, [Share; 2]), Status> {
+        self.arrivals.pass().await;
         let identity = &self.identity;
         let missing = || {
             refuse::unauthenticated(reason::TOKEN_MISSING, "a token is required: send `authorization: Bearer TOKEN`")
