@@ -203,7 +203,7 @@ async fn watch(edge: Arc<Edge>, health: Health) {
         edge.sessions.expire(edge.clock().now_us().div_euclid(1_000_000));
         edge.sessions.sweep.run(Instant::now());
         edge.upstream.expire_calls(Instant::now());
-        edge.presence.tick();
+        edge.presence.tick(edge.admission.read_turns.is_crowded());
         edge.room_sync.tick(&edge.upstream, &edge.sessions, Instant::now());
         let (links, calls) = edge.upstream.load();
         edge.metrics.links.set(links as i64);

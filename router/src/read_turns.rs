@@ -1,7 +1,8 @@
-//! The queue in which new sessions wait before their first read (ADR 60).
+//! The queues in which new sessions wait before their first reads (ADR 60).
 //!
 //! Sessions start reading only as fast as the nodes serve their reads. Each then syncs quickly, and the reads of
-//! established sessions wait behind few others. A waiting session can already send.
+//! established sessions wait behind few others. A waiting session can already send. Follows go before calls, so that
+//! users who have reconnected receive messages before all of them have synced.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -22,40 +23,75 @@ const MIN_ROUND_INTERVAL: Duration = Duration::from_millis(1);
 const MAX_ROUND_DELAY: Duration = Duration::from_millis(250);
 /// How often a waiting round checks the backlog.
 const BACKLOG_CHECK_INTERVAL: Duration = Duration::from_millis(2);
-/// How long a call may wait for its session's turn. Its client may give up later, and the call would then be wasted.
-const WAIT_TIMEOUT: Duration = Duration::from_secs(5);
+/// How long a call may wait for its session's turn. The SDKs give up after twice as long, and the call would then be
+/// wasted. A shorter wait would make the sessions of a storm retry in waves, which delay the sends of others.
+const WAIT_TIMEOUT: Duration = Duration::from_secs(15);
+/// The number of places in the queues from which they count as crowded.
+const CROWD: usize = 256;
 /// The retry delay for a call that has waited too long. It is short, because the session keeps its place.
 const RETRY_AFTER: Duration = Duration::from_secs(1);
 
-pub(crate) struct ReadTurns(Turnstile);
+/// What a session waits to read.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum ReadKind {
+    /// The history pages of its follows.
+    Pages,
+    /// Its read calls. This turn admits its pages too.
+    Calls,
+}
+
+pub(crate) struct ReadTurns {
+    pages: Turnstile,
+    calls: Turnstile,
+    /// Each place in the queues holds a reference.
+    places: Arc<()>,
+}
 
 /// A session's place in the queue. Dropping it leaves the queue.
 pub(crate) struct QueuePosition(BoxFuture<'static, ()>);
 
 impl ReadTurns {
     pub(crate) fn new(has_backlog: impl Fn() -> bool + Send + Sync + 'static) -> Self {
-        let (has_backlog, mut earliest) = (Arc::new(has_backlog), Instant::now());
-        Self(Turnstile::gated(MAX_WAITING, move || {
-            let (has_backlog, now) = (has_backlog.clone(), Instant::now());
-            let start = earliest.max(now);
-            earliest = start + MIN_ROUND_INTERVAL;
-            async move {
-                if now < start {
-                    sleep_until(start).await;
-                }
-                while has_backlog() && start.elapsed() < MAX_ROUND_DELAY {
-                    sleep(BACKLOG_CHECK_INTERVAL).await;
-                }
-            }
+        let has_backlog = Arc::new(has_backlog);
+        let pages = paced(has_backlog.clone());
+        let earlier = pages.clone();
+        Self { pages, calls: paced(Arc::new(move || earlier.has_waiters() || has_backlog())), places: Arc::default() }
+    }
+
+    pub(crate) fn join(&self, kind: ReadKind) -> QueuePosition {
+        let turnstile = match kind {
+            ReadKind::Pages => self.pages.clone(),
+            ReadKind::Calls => self.calls.clone(),
+        };
+        let place = self.places.clone();
+        QueuePosition(Box::pin(async move {
+            turnstile.pass().await;
+            drop(place);
         }))
     }
 
-    pub(crate) fn join(&self) -> QueuePosition {
-        let turnstile = self.0.clone();
-        QueuePosition(Box::pin(async move {
-            turnstile.pass().await;
-        }))
+    /// Whether so many sessions wait that they must have arrived together.
+    pub(crate) fn is_crowded(&self) -> bool {
+        Arc::strong_count(&self.places) > CROWD
     }
+}
+
+/// Returns a turnstile whose rounds wait for a bounded time while `is_busy`.
+fn paced(is_busy: Arc<dyn Fn() -> bool + Send + Sync>) -> Turnstile {
+    let mut earliest = Instant::now();
+    Turnstile::gated(MAX_WAITING, move || {
+        let (is_busy, now) = (is_busy.clone(), Instant::now());
+        let start = earliest.max(now);
+        earliest = start + MIN_ROUND_INTERVAL;
+        async move {
+            if now < start {
+                sleep_until(start).await;
+            }
+            while is_busy() && start.elapsed() < MAX_ROUND_DELAY {
+                sleep(BACKLOG_CHECK_INTERVAL).await;
+            }
+        }
+    })
 }
 
 impl QueuePosition {
@@ -101,42 +137,53 @@ mod tests {
     async fn session_waits_only_while_there_is_a_backlog() {
         static HAS_BACKLOG: AtomicBool = AtomicBool::new(false);
         let turns = ReadTurns::new(|| HAS_BACKLOG.load(Ordering::SeqCst));
-        assert_eq!(wait_for_turn(turns.join()).await, (Duration::ZERO, 0));
+        assert_eq!(wait_for_turn(turns.join(ReadKind::Calls)).await, (Duration::ZERO, 0));
         HAS_BACKLOG.store(true, Ordering::SeqCst);
         let drain = async {
             sleep(MAX_ROUND_DELAY / 2).await;
             HAS_BACKLOG.store(false, Ordering::SeqCst);
         };
-        let ((waited, _), ()) = tokio::join!(wait_for_turn(turns.join()), drain);
+        let ((waited, _), ()) = tokio::join!(wait_for_turn(turns.join(ReadKind::Calls)), drain);
         assert!((MAX_ROUND_DELAY / 2..=MAX_ROUND_DELAY / 2 + BACKLOG_CHECK_INTERVAL).contains(&waited), "{waited:?}");
     }
 
     #[tokio::test(start_paused = true)]
     async fn backlog_of_a_connection_holds_back_only_its_own_sessions() {
         let (of_router, of_trunk) = (ReadTurns::new(|| false), ReadTurns::new(|| true));
-        let on_trunk = wait_for_turn(of_trunk.join().followed_by(of_router.join()));
-        let ((on_trunk, _), (elsewhere, _)) = tokio::join!(on_trunk, wait_for_turn(of_router.join()));
+        let on_trunk = wait_for_turn(of_trunk.join(ReadKind::Calls).followed_by(of_router.join(ReadKind::Calls)));
+        let ((on_trunk, _), (elsewhere, _)) = tokio::join!(on_trunk, wait_for_turn(of_router.join(ReadKind::Calls)));
         assert!(on_trunk >= MAX_ROUND_DELAY && elsewhere.is_zero(), "{on_trunk:?}, {elsewhere:?}");
     }
 
     #[tokio::test(start_paused = true)]
     async fn lasting_backlog_admits_sessions_slowly_and_in_order() {
         let turns = ReadTurns::new(|| true);
-        let waits = join_all((0..3 * PER_ROUND).map(|_| wait_for_turn(turns.join()))).await;
+        let waits = join_all((0..3 * PER_ROUND).map(|_| wait_for_turn(turns.join(ReadKind::Calls)))).await;
         let rounds: Vec<_> = waits.iter().map(|(waited, _)| waited.as_millis() / MAX_ROUND_DELAY.as_millis()).collect();
         assert_eq!(rounds, [[1; PER_ROUND], [2; PER_ROUND], [3; PER_ROUND]].concat());
     }
 
     #[tokio::test(start_paused = true)]
+    async fn follows_go_before_calls() {
+        let turns = ReadTurns::new(|| false);
+        let crowd = |kind| join_all((0..50 * PER_ROUND).map(|_| wait_for_turn(turns.join(kind))).collect::<Vec<_>>());
+        let (mut calls, pages) = tokio::join!(crowd(ReadKind::Calls), crowd(ReadKind::Pages));
+        calls.sort();
+        // The first calls may pass before the first follow has arrived, and the last round of follows is not waited for.
+        let (call, page) = (calls[PER_ROUND].0, pages[48 * PER_ROUND].0);
+        assert!(call >= page, "calls after {call:?}, follows after {page:?}");
+    }
+
+    #[tokio::test(start_paused = true)]
     async fn session_keeps_its_place_when_its_wait_times_out() {
         let turns = ReadTurns::new(|| true);
-        let crowd = || join_all((0..30 * PER_ROUND).map(|_| wait_for_turn(turns.join())));
+        let crowd = || join_all((0..90 * PER_ROUND).map(|_| wait_for_turn(turns.join(ReadKind::Calls))));
         let later = async {
             sleep(MAX_ROUND_DELAY).await;
             crowd().await
         };
         let (first, _) = tokio::join!(crowd(), later);
-        assert!(first.iter().all(|(waited, _)| *waited < 32 * MAX_ROUND_DELAY));
+        assert!(first.iter().all(|(waited, _)| *waited < 92 * MAX_ROUND_DELAY));
         assert_eq!(first.iter().map(|(_, timeouts)| *timeouts).max(), Some(1));
     }
 }

@@ -33,6 +33,11 @@ impl Turnstile {
         Self { queue }
     }
 
+    /// Whether tasks wait beyond the current round.
+    pub fn has_waiters(&self) -> bool {
+        self.queue.capacity() < self.queue.max_capacity()
+    }
+
     /// Waits for the caller's turn. Returns `false` at once if the queue is full.
     pub async fn pass(&self) -> bool {
         let (call, called) = oneshot::channel();

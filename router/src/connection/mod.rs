@@ -21,7 +21,7 @@ pub(crate) use driver::Driver;
 pub(crate) use io::{Disconnected, Outbound, Transport};
 
 use crate::edge::Edge;
-use crate::read_turns::{QueuePosition, ReadTurns};
+use crate::read_turns::{QueuePosition, ReadKind, ReadTurns};
 
 /// The state shared by all sessions of one connection.
 pub(crate) struct Connection {
@@ -55,10 +55,10 @@ impl Connection {
         Arc::new(Self { edge, peer, codec, carrier, sessions, frames_in, frames_out, read_turns })
     }
 
-    fn queue_for_reads(&self) -> QueuePosition {
-        let of_router = self.edge.admission.read_turns.join();
+    fn queue_for_reads(&self, kind: ReadKind) -> QueuePosition {
+        let of_router = self.edge.admission.read_turns.join(kind);
         match &self.read_turns {
-            Some(own) => own.join().followed_by(of_router),
+            Some(own) => own.join(kind).followed_by(of_router),
             None => of_router,
         }
     }

@@ -1,5 +1,7 @@
 //! Performs a session's effects.
 
+mod attach;
+
 use std::sync::{Arc, Mutex};
 use std::task::{Context, Poll};
 
@@ -14,7 +16,6 @@ use hansard_proto::v1::connect_response::Frame;
 use hansard_proto::v1::{Pong, Welcome};
 use hansard_router_base::directory::NoticeStanding;
 use hansard_router_base::inbox::{Inbox, ProposalOutcome};
-use hansard_router_base::limits::OUTBOUND_HARD_FRAMES;
 use hansard_router_base::metrics::Metrics;
 use hansard_router_base::own_update::OwnUpdate;
 use hansard_router_base::pace::Pace;
@@ -24,18 +25,19 @@ use hansard_router_base::requests::proposal::{Committed, Proposal};
 use hansard_router_base::upstream::{Caller, Conn, FailedAttempt};
 use hansard_router_session::codec::Tag;
 use hansard_router_session::codec::spelling::Spelling;
-use hansard_router_session::hub::{Joins, Read};
+use hansard_router_session::hub::Read;
 use hansard_router_session::session::{Admission, Effect, End, Page, PageRequest, Rings, Secret, Session};
 use hansard_runtime::telemetry;
 use tokio::time::Instant;
 use tonic::Code;
 use tracing::Instrument;
 
+use self::attach::Snapshot;
 use super::calls::Calls;
 use super::flights::{Flight, Flights};
 use super::{Connection, Outbound, pages};
 use crate::edge::Edge;
-use crate::read_turns::{self, QueuePosition};
+use crate::read_turns::{self, QueuePosition, ReadKind};
 use crate::{notice, unary};
 
 /// Whether the proposal was a read mark, and the result of committing it.
@@ -50,10 +52,12 @@ enum Done {
     /// The reply to a batch of first pages. A request without a page needs a call of its own.
     FirstPages(Vec<PageRequest>, Result<HistoryPages, Status>),
     /// The wait for the session's turn to read has ended. Holds its place in the queue if the wait timed out.
-    ReadTurn(Option<QueuePosition>),
+    ReadTurn(ReadKind, Option<QueuePosition>),
+    /// The session may send the presence of the rooms in `Work::without_presence`.
+    SnapshotTurn,
 }
 
-/// A session's progress through [`read_turns`].
+/// A session's progress through one queue of [`read_turns`].
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum ReadTurn {
     NotRequested,
@@ -73,6 +77,8 @@ struct Work {
     deferred: Vec<Effect>,
     /// The first pages that follows have just requested. They are read together.
     first_pages: Vec<PageRequest>,
+    /// The attached rooms whose members' presence has not been sent yet.
+    without_presence: Vec<RoomId>,
     /// Node links that have newly queued proposals, and whose writers have not been woken yet.
     queued: Vec<Arc<Conn>>,
 }
@@ -88,7 +94,9 @@ pub(super) struct Performer {
     pace: Option<Arc<Mutex<Pace>>>,
     /// Reading from the client is paused until this time, because the user has exceeded their write rate.
     pub(super) paused: Option<Instant>,
-    read_turn: ReadTurn,
+    /// Indexed by [`ReadKind`].
+    read_turns: [ReadTurn; 2],
+    snapshot: Snapshot,
 }
 
 impl Performer {
@@ -101,7 +109,8 @@ impl Performer {
             principal: None,
             pace: None,
             paused: None,
-            read_turn: ReadTurn::NotRequested,
+            read_turns: [ReadTurn::NotRequested; 2],
+            snapshot: Snapshot::NotNeeded,
         }
     }
 
@@ -109,6 +118,9 @@ impl Performer {
     pub(super) fn perform(&mut self, effects: &mut Vec<Effect>, out: &mut Outbound) -> Option<End> {
         let end = self.perform_all(effects, out);
         self.read_first_pages();
+        if end.is_none() {
+            self.continue_snapshot(out);
+        }
         // Wake each link's writer only once, now that all proposals are queued.
         self.work.iter_mut().flat_map(|work| work.queued.drain(..)).for_each(|conn| conn.kick());
         end
@@ -141,8 +153,11 @@ impl Performer {
 
     fn perform_all(&mut self, effects: &mut Vec<Effect>, out: &mut Outbound) -> Option<End> {
         for effect in effects.drain(..) {
+            if let Some(kind) = self.awaited_turn(&effect) {
+                self.defer(kind, effect);
+                continue;
+            }
             match effect {
-                effect if self.read_turn != ReadTurn::Granted && is_read(&effect) => self.defer(effect),
                 Effect::Send(mut frame) => {
                     if let Frame::Welcome(Welcome { alone, feature_level, .. })
                     | Frame::Pong(Pong { alone, feature_level, .. }) = &mut *frame
@@ -162,6 +177,7 @@ impl Performer {
                 Effect::Page(request) if request.is_first => self.work().first_pages.push(request),
                 Effect::Page(request) => self.page(request),
                 Effect::Attach(room, joins) => self.attach(room, joins, out),
+                Effect::Detach(room) => self.detach(room),
                 Effect::End(end) => return Some(end),
                 effect => self.perform_sync(effect),
             }
@@ -169,22 +185,11 @@ impl Performer {
         None
     }
 
-    /// Attaches the session to a room's hub, and sends it the presence of the room's members. That bypasses the inbox,
-    /// which would overflow when many follows start together.
-    fn attach(&self, room: RoomId, joins: Joins, out: &mut Outbound) {
-        let (Connection { edge, codec, .. }, Some(who)) = (&*self.connection, &self.principal) else { return };
-        edge.hubs.attach(room, who.person, self.inbox.clone(), joins);
-        if out.len() < OUTBOUND_HARD_FRAMES / 2 {
-            edge.presence.of_members(room).into_iter().for_each(|presence| out.push(codec.presence(presence)));
-        }
-    }
-
     /// Performs an effect that completes synchronously. Does nothing if the session is not authenticated.
     fn perform_sync(&self, effect: Effect) {
         let (edge, Some(who)) = (&self.connection.edge, &self.principal) else { return };
         match effect {
             Effect::ObservedMembers(room, seq, people) => edge.presence.observe_members(room, who.person, seq, people),
-            Effect::Detach(room) => edge.hubs.detach(room, self.inbox.session, edge.upstream.as_ref()),
             Effect::Typing(_) | Effect::Presence { .. } if edge.presence.is_disabled => {}
             Effect::Typing(room) => edge.typing(room, who.person),
             Effect::Presence { availability, answer_at_s } => edge.presence.set(who.person, availability, answer_at_s),
@@ -220,28 +225,42 @@ impl Performer {
                     }
                 }
             }
-            Done::ReadTurn(None) => {
-                self.read_turn = ReadTurn::Granted;
+            Done::SnapshotTurn => self.snapshot = Snapshot::Due,
+            Done::ReadTurn(kind, None) => {
+                self.read_turns[..=kind as usize].fill(ReadTurn::Granted);
+                // The reads that still need a turn are deferred again.
                 effects.extend(std::mem::take(&mut self.work().deferred));
             }
-            Done::ReadTurn(Some(place)) => {
-                self.refuse_deferred_calls(session, effects);
-                self.wait_for_turn(place);
+            Done::ReadTurn(kind, Some(place)) => {
+                if kind == ReadKind::Calls {
+                    self.refuse_deferred_calls(session, effects);
+                }
+                self.wait_for_turn(kind, place);
             }
+        }
+    }
+
+    /// Returns the turn that an effect must wait for, if any.
+    fn awaited_turn(&self, effect: &Effect) -> Option<ReadKind> {
+        let lacks = |kind: ReadKind| self.read_turns[kind as usize] != ReadTurn::Granted;
+        match effect {
+            Effect::Page(_) if lacks(ReadKind::Pages) => Some(ReadKind::Pages),
+            Effect::Call(call) if lacks(ReadKind::Calls) && unary::is_read(&call.method) => Some(ReadKind::Calls),
+            _ => None,
         }
     }
 
     /// Holds a read back until the session has had its turn.
-    fn defer(&mut self, read: Effect) {
+    fn defer(&mut self, kind: ReadKind, read: Effect) {
         self.work().deferred.push(read);
-        if self.read_turn == ReadTurn::NotRequested {
-            self.wait_for_turn(self.connection.queue_for_reads());
+        if self.read_turns[kind as usize] == ReadTurn::NotRequested {
+            self.read_turns[kind as usize] = ReadTurn::Waiting;
+            self.wait_for_turn(kind, self.connection.queue_for_reads(kind));
         }
     }
 
-    fn wait_for_turn(&mut self, place: QueuePosition) {
-        self.read_turn = ReadTurn::Waiting;
-        self.start(async move { Done::ReadTurn(place.wait().await) });
+    fn wait_for_turn(&mut self, kind: ReadKind, place: QueuePosition) {
+        self.start(async move { Done::ReadTurn(kind, place.wait().await) });
     }
 
     /// Refuses the calls that wait for the session's turn. Follows have no deadline, so their pages keep waiting.
@@ -391,13 +410,6 @@ impl Performer {
             };
             self.start(work.instrument(tracing::debug_span!("replay")));
         }
-    }
-}
-
-fn is_read(effect: &Effect) -> bool {
-    match effect {
-        Effect::Call(call) => unary::is_read(&call.method),
-        effect => matches!(effect, Effect::Page(_)),
     }
 }
 

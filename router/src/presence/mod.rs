@@ -3,8 +3,10 @@
 //! Presence is soft state: it lasts as long as the user's router repeats it ([`repeats`]), and expires otherwise. The
 //! user's most recently set presence wins, whichever route it arrives by.
 
+mod departures;
 mod relay;
 mod repeats;
+mod snapshots;
 
 use std::collections::HashMap;
 use std::time::Duration;
@@ -14,6 +16,7 @@ use hansard_proto::v1::Availability;
 use hansard_router_base::limits::PRESENCE_INTERVAL;
 use tokio::time::Instant;
 
+use departures::{Departure, Departures};
 pub(crate) use relay::PresenceRelay;
 
 /// An availability, and when the user expects to be able to reply, in seconds since 1970.
@@ -71,11 +74,13 @@ pub(crate) struct Presences {
     known: HashMap<PersonId, PresenceEntry>,
     /// Rate limit state for the users whose presence changed recently.
     throttle: HashMap<PersonId, Throttle>,
+    departures: Departures,
 }
 
 impl Presences {
     pub(crate) fn new(capacity: usize) -> Self {
-        Self { capacity, next_sweep: None, known: HashMap::new(), throttle: HashMap::new() }
+        let departures = Departures::new(capacity, Instant::now());
+        Self { capacity, next_sweep: None, known: HashMap::new(), throttle: HashMap::new(), departures }
     }
 
     pub(crate) fn is_empty(&self) -> bool {
@@ -121,7 +126,17 @@ impl Presences {
 
     /// Records that a user's last local session has ended. Returns the change to forward now, if any.
     pub(crate) fn set_offline(&mut self, person: PersonId, now: Instant) -> Option<Change> {
-        self.known.remove(&person)?;
+        let (_, set_at_ms) = self.get(person)?;
+        let departure = self.departures.add(Departure { person, set_at_ms }, now)?;
+        self.depart(departure, now)
+    }
+
+    /// Marks a user as offline, unless they have set their presence again since they left.
+    fn depart(&mut self, Departure { person, set_at_ms }: Departure, now: Instant) -> Option<Change> {
+        if self.get(person).is_some_and(|(_, latest)| latest != set_at_ms) {
+            return None;
+        }
+        self.known.remove(&person);
         self.rate_limit(Change { person, presence: OFFLINE, notify_local: true, announce: true }, now)
     }
 
@@ -130,7 +145,7 @@ impl Presences {
         self.known.remove(&person);
     }
 
-    /// Returns the held-back changes whose delay has passed.
+    /// Returns the held-back changes and departures whose delay has passed.
     pub(crate) fn due(&mut self, now: Instant) -> Vec<Change> {
         let mut due = Vec::new();
         self.throttle.retain(|_, throttle| {
@@ -143,6 +158,7 @@ impl Presences {
             change.is_some()
         });
         due.sort_by_key(|change| change.person);
+        due.extend(self.departures.due(now).into_iter().filter_map(|departure| self.depart(departure, now)));
         due
     }
 
@@ -265,6 +281,22 @@ mod tests {
         let offline = Change { person: ME, presence: OFFLINE, notify_local: true, announce: true };
         assert_eq!(presences.due(now + PRESENCE_INTERVAL), [offline]);
         assert_eq!(presences.get(ME), None);
+    }
+
+    // Promise presence-is-current.
+    #[test]
+    fn users_who_return_after_a_mass_disconnect_are_never_offline() {
+        let (mut presences, now) = (Presences::new(1_000), Instant::now());
+        let users: Vec<_> = (0..29_u128).map(|number| PersonId::from_bytes(number.to_be_bytes())).collect();
+        users.iter().for_each(|user| assert!(presences.set_local(*user, BUSY, 1, now).is_some()));
+        let left = now + TTL;
+        assert_eq!(users.iter().filter_map(|user| presences.set_offline(*user, left)).count(), 25);
+        let [here, elsewhere, gone, forgotten] = users[25..] else { unreachable!() };
+        assert!(presences.set_local(here, BUSY, 2, left).is_some_and(|change| !change.notify_local));
+        assert_eq!(presences.set_remote(elsewhere, remote(BUSY, 2), left), None);
+        presences.forget(forgotten);
+        let offline = |person| Change { person, presence: OFFLINE, notify_local: true, announce: true };
+        assert_eq!(presences.due(left + TTL), [offline(gone), offline(forgotten)]);
     }
 
     #[test]

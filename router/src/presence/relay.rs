@@ -16,9 +16,11 @@ use hansard_router_session::codec::UserPresence;
 use hansard_router_session::hub::{Hubs, People};
 use hansard_runtime::Clock;
 use prost::Message;
+use tokio::sync::oneshot;
 use tokio::time::Instant;
 
 use super::repeats::Repeats;
+use super::snapshots::SnapshotQueue;
 use super::{Change, OFFLINE, Presence, Presences, RemotePresence};
 
 /// The maximum number of room members whose presence is sent to a new follower.
@@ -30,6 +32,7 @@ pub(crate) struct PresenceRelay {
     pub(crate) is_disabled: bool,
     presences: Mutex<Presences>,
     repeats: Mutex<Repeats>,
+    snapshots: Mutex<SnapshotQueue>,
     hubs: Arc<Hubs>,
     sessions: Arc<Sessions>,
     upstream: Arc<Upstream>,
@@ -47,7 +50,7 @@ impl PresenceRelay {
     ) -> Self {
         let presences = Mutex::new(Presences::new(capacity));
         let repeats = Mutex::new(Repeats::new(Instant::now()));
-        Self { is_disabled, presences, repeats, hubs, sessions, upstream, clock }
+        Self { is_disabled, presences, repeats, snapshots: Mutex::default(), hubs, sessions, upstream, clock }
     }
 
     /// Sets the availability of a user connected to this router.
@@ -73,6 +76,11 @@ impl PresenceRelay {
             Some(UserPresence { person, availability, answer_at_s })
         };
         members.into_iter().filter_map(presence_of).take(MAX_INITIAL_PRESENCES).collect()
+    }
+
+    /// Lets a new session wait for its turn to call [`Self::of_members`]. Returns `None` if it need not wait.
+    pub(crate) fn queue_for_snapshot(&self) -> Option<oneshot::Receiver<()>> {
+        if self.presences().is_empty() { None } else { self.snapshots().join() }
     }
 
     /// Records that a follower was a member at this seq, along with the other members seen in its replayed history.
@@ -126,7 +134,9 @@ impl PresenceRelay {
     }
 
     /// Forwards held-back changes that are due, expires presences that were not repeated, and repeats local ones.
-    pub(crate) fn tick(&self) {
+    /// `is_busy` says whether many sessions wait to sync.
+    pub(crate) fn tick(&self, is_busy: bool) {
+        self.snapshots().tick(is_busy);
         self.withdraw_unused_interest();
         self.hubs.flush_presence();
         let now = Instant::now();
@@ -216,6 +226,10 @@ impl PresenceRelay {
 
     fn presences(&self) -> MutexGuard<'_, Presences> {
         self.presences.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    fn snapshots(&self) -> MutexGuard<'_, SnapshotQueue> {
+        self.snapshots.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
     fn repeats(&self) -> MutexGuard<'_, Repeats> {

@@ -5,6 +5,7 @@ mod outcome;
 mod sweep;
 
 use std::collections::VecDeque;
+use std::sync::atomic::AtomicBool;
 use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::task::Waker;
 
@@ -94,6 +95,8 @@ pub struct InboxContents {
 pub struct Inbox {
     /// The session's number on this router.
     pub session: u64,
+    /// Whether presence is not queued, because the session will get that of all its rooms later.
+    pub skips_presence: AtomicBool,
     state: Mutex<State>,
 }
 
@@ -129,7 +132,7 @@ impl State {
 
 impl Inbox {
     pub fn new(session: u64) -> Self {
-        Self { session, state: Mutex::default() }
+        Self { session, skips_presence: AtomicBool::new(false), state: Mutex::default() }
     }
 
     /// Queues an outcome. Returns true if it is the first since the inbox was emptied: the caller must then wake the

@@ -316,6 +316,11 @@ impl Hubs {
         if room.is_presence_enabled() { room.people.members().collect() } else { Vec::new() }
     }
 
+    /// Whether a user is known to have left a room. Their follow may not have reached that entry yet.
+    pub fn has_left(&self, id: RoomId, person: PersonId) -> bool {
+        self.rooms.get(id).is_some_and(|hub| lock(&hub).people.is_former_member(person))
+    }
+
     /// Returns the rooms that receive a user's presence, each with a seq at which the user was a member.
     pub fn presence_rooms(&self, person: PersonId) -> Vec<(RoomId, u64)> {
         let rooms = self.rooms_with(person).into_iter().filter_map(|(id, hub)| {

@@ -3,6 +3,7 @@
 //! Each sign-in concerns hundreds of sessions, and waking all of them would cost more than the rest of the sign-in.
 
 use std::collections::BTreeMap;
+use std::sync::atomic::Ordering;
 use std::sync::{Arc, Weak};
 
 use hansard_router_base::inbox::{Inbox, SoftEvent};
@@ -25,6 +26,9 @@ impl PresenceWakes {
     }
 
     pub(super) fn send(&mut self, inbox: &Arc<Inbox>, presence: &SoftEvent, now: Instant) {
+        if inbox.skips_presence.load(Ordering::SeqCst) {
+            return;
+        }
         if self.budget.take(1, now).is_ok() {
             inbox.soft(presence.clone());
         } else if inbox.soft_later(presence.clone()) {
@@ -40,7 +44,7 @@ impl PresenceWakes {
 
 #[cfg(test)]
 mod tests {
-    use std::sync::atomic::{AtomicUsize, Ordering};
+    use std::sync::atomic::AtomicUsize;
     use std::task::{Wake, Waker};
 
     use hansard_domain::PersonId;
