@@ -32,7 +32,10 @@ use hansard_router_base::principal::Principal;
 use hansard_router_base::reason;
 use hansard_router_base::refuse::{self, Fault};
 use hansard_router_identity::sign_in;
-use http::header::ALLOW;
+use http::header::{
+    ACCESS_CONTROL_ALLOW_HEADERS, ACCESS_CONTROL_ALLOW_METHODS, ACCESS_CONTROL_ALLOW_ORIGIN,
+    ACCESS_CONTROL_EXPOSE_HEADERS, ACCESS_CONTROL_MAX_AGE, ALLOW,
+};
 use http::request::Parts;
 use http::{HeaderName, HeaderValue, Request, StatusCode};
 use tokio::time::timeout;
@@ -47,6 +50,16 @@ use crate::notice;
 const PATH: &str = "/v1/files";
 /// The header that states the supported tus version.
 const TUS: (HeaderName, HeaderValue) = (HeaderName::from_static("tus-resumable"), HeaderValue::from_static("1.0.0"));
+
+/// Lets the page of another router transfer files here with its token. With the origin `*`, browsers neither send
+/// cookies with a preflighted request, nor reveal the response to a request that had any.
+const CROSS_ORIGIN: [(HeaderName, HeaderValue); 5] = [
+    (ACCESS_CONTROL_ALLOW_ORIGIN, HeaderValue::from_static("*")),
+    (ACCESS_CONTROL_ALLOW_METHODS, HeaderValue::from_static("*")),
+    (ACCESS_CONTROL_ALLOW_HEADERS, HeaderValue::from_static("authorization, *")),
+    (ACCESS_CONTROL_EXPOSE_HEADERS, HeaderValue::from_static("*")),
+    (ACCESS_CONTROL_MAX_AGE, HeaderValue::from_static("600")),
+];
 
 /// How long a request waits for an unresponsive store.
 const STORE_TIMEOUT: Duration = Duration::from_secs(45);
@@ -71,6 +84,7 @@ async fn handle(State(edge): State<Arc<Edge>>, request: Request<Body>) -> Respon
         }
     };
     reply.headers_mut().extend([TUS]);
+    reply.headers_mut().extend(CROSS_ORIGIN);
     reply
 }
 

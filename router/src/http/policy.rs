@@ -15,12 +15,14 @@ const OTHER_HEADERS: [(HeaderName, HeaderValue); 4] = [
     (HeaderName::from_static("cross-origin-opener-policy"), HeaderValue::from_static("same-origin")),
 ];
 
-/// Builds the content security policy that also allows connections to the routers at these WebSocket URLs.
+/// Builds the content security policy that also allows sessions with the routers at these WebSocket URLs, and file
+/// transfers with them.
 pub(super) fn with_routers(urls: &[String]) -> HeaderValue {
     let mut origins: Vec<&str> = urls.iter().filter_map(|url| origin(url)).collect();
     origins.sort_unstable();
     origins.dedup();
-    let sources: String = origins.iter().flat_map(|origin| [" ", origin]).collect();
+    let with_files = |origin: &&str| format!(" {origin} {}", origin.replacen("ws", "http", 1));
+    let sources: String = origins.iter().map(with_files).collect();
     HeaderValue::try_from(format!("{BASE_POLICY}{sources}")).unwrap_or(HeaderValue::from_static(BASE_POLICY))
 }
 
@@ -55,7 +57,9 @@ mod tests {
         ];
         let policy = with_routers(&urls.map(str::to_owned));
         let policy = policy.to_str().unwrap();
-        assert!(policy.ends_with("; connect-src 'self' ws://127.0.0.1:1 wss://b.example:7501"), "{policy}");
+        let expected =
+            "; connect-src 'self' ws://127.0.0.1:1 http://127.0.0.1:1 wss://b.example:7501 https://b.example:7501";
+        assert!(policy.ends_with(expected), "{policy}");
         assert_eq!(with_routers(&[]), BASE_POLICY);
     }
 }
