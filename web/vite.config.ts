@@ -8,7 +8,7 @@ const cluster = process.env.HANSARD ?? 'http://127.0.0.1:7501';
 const proxy = { '/v1': { target: cluster, ws: true }, '/hooks': { target: cluster } };
 // Mirrors the content security policy that routers send.
 const policy =
-  "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self' blob: data:; connect-src 'self' ws:; font-src 'self'; " +
+  "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self' blob: data:; connect-src 'self' ws: http:; font-src 'self'; " +
   "media-src 'self' blob:; worker-src 'self'; manifest-src 'self'; form-action 'self'; base-uri 'none'; frame-ancestors 'none'; " +
   "require-trusted-types-for 'script'; trusted-types hansard";
 

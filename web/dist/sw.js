@@ -1,5 +1,5 @@
-const CACHE = 'hansard-' + "2b13e7bbb2d0";
-const FILES = ["/","/icon.svg","/assets/common-B9JCXNW3.js","/assets/common-KTg-QYNv.js","/assets/files-BqnulTey.js","/assets/index-BjjmtKLC.js","/assets/opening-CM2DRQ7y.css","/assets/worker-DJOT1o2J.js"];
+const CACHE = 'hansard-' + "b18a2c60ea5a";
+const FILES = ["/","/icon.svg","/assets/common-BxtdE0J-.js","/assets/common-D9qKKX0e.js","/assets/files-DCahOjBG.js","/assets/index-S_77YN0h.js","/assets/opening-D7OT7oJt.css","/assets/worker-DpWfj0de.js"];
 const WORDS = {"de":["/assets/words-de-DamlZ8KD.js"],"en":["/assets/words-en-jCcXejYh.js"]};
 const PRECACHED = [...FILES, ...(WORDS[location.search.slice(1)] ?? Object.values(WORDS).flat())];
 const TIMEOUT_MS = 4000;

@@ -4,6 +4,12 @@ import { linkTo } from './formatting.ts';
 import type { Inline } from './inline.ts';
 import { type Block, blocksOf, byteLength, MAX_TEXT_BYTES, plainText } from './text.ts';
 
+/**
+ * The origin of a quote's link if external users can read it, because they must not learn an internal router's address.
+ * It is a reserved name that never resolves. The web client replaces it with its own origin.
+ */
+export const HIDDEN_ORIGIN = 'https://hansard.invalid';
+
 export interface Quoted {
   author: string;
   address: string;

@@ -329,10 +329,11 @@ function callWorker<Result>(toMessage: (id: number) => ToWorker): Promise<Result
   });
 }
 
-/** Returns a token for HTTP requests outside the session, such as for files. Empty if no user is signed in. */
-export async function accessToken(): Promise<string> {
-  return (await callWorker<{ token: string }>(id => ({ do: 'token', id }))).token;
-}
+/**
+ * Returns a token for HTTP requests outside the session, such as for files. It is empty if no user is signed in. Also
+ * returns the WebSocket URL of the session's router, unless that is the page's own router.
+ */
+export const httpAccess = (): Promise<[token: string, alternate?: string]> => callWorker(id => ({ do: 'token', id }));
 
 /** Like `call`, but fails on a transient error instead of retrying. */
 export function callOnce<Result>(method: string, body: object): Promise<Result> {

@@ -77,6 +77,11 @@ export class Link {
     return this.isEstablished;
   }
 
+  /** The address of the session's router, unless that is the page's own router. */
+  get alternate(): string | undefined {
+    return this.current ? this.addresses[this.current] : undefined;
+  }
+
   send(frame: ConnectRequestJson): boolean {
     if (!this.isEstablished || !this.socket) return false;
     this.socket.send(JSON.stringify(frame));

@@ -193,7 +193,10 @@ export class Session {
       case 'call':
         return this.callFor(page, message);
       case 'token':
-        return page.port.post({ answer: message.id, body: await this.tokens.get(false).then(tokenOf) });
+        return page.port.post({
+          answer: message.id,
+          body: [tokenOf(await this.tokens.get(false)), this.link.alternate],
+        });
       case 'send':
         this.outbox.add(message.unsent);
         return this.queueUpdate(page, { taken: [message.unsent.id] });
@@ -486,5 +489,4 @@ export class Session {
   }
 }
 
-const tokenOf = (token: Token): { token: string } =>
-  typeof token === 'object' && 'token' in token ? token : { token: '' };
+const tokenOf = (token: Token): string => (typeof token === 'object' && 'token' in token ? token.token : '');

@@ -1,6 +1,7 @@
 // Promise web-loses-nothing.
 
 import assert from 'node:assert/strict';
+import { readFile } from 'node:fs/promises';
 import { test } from 'node:test';
 import type { Cluster } from './cluster.ts';
 import {
@@ -35,6 +36,31 @@ export function faults(world: () => { cluster: Cluster; people: People }): void 
     cluster.controlProcess('restart', 'node2');
     cluster.controlProcess('restart', 'router1');
     await Promise.all([alice.context().close(), bob.context().close()]);
+  });
+
+  test('files are sent, shown and downloaded after the router of the page has crashed', async context => {
+    const { cluster, people } = world();
+    const path = `/rooms/${await cluster.createRoom('file failover', ['alice'])}`;
+    const alice = await people.openAs('alice', { path });
+    context.after(() => alice.context().close());
+    await alice.evaluate(() => navigator.serviceWorker.ready);
+    await alice.reload();
+    await sendMessage(alice, 'before the crash');
+    await waitForMessage(alice, 'before the crash');
+    cluster.controlProcess('kill', 'router1');
+    context.after(() => cluster.controlProcess('restart', 'router1'));
+    await alice
+      .getByLabel('Attach files')
+      .first()
+      .setInputFiles([
+        { name: 'plan.txt', mimeType: 'text/plain', buffer: Buffer.from('the plan') },
+        { name: 'site.png', mimeType: 'image/png', buffer: await readFile('test/pictures/rooms-phone.png') },
+      ]);
+    await sendMessage(alice, 'after the crash');
+    await alice.locator('.message[data-seq]').getByRole('img', { name: 'site.png' }).waitFor();
+    const download = alice.waitForEvent('download');
+    await alice.getByRole('button', { name: 'Download plan.txt' }).click();
+    assert.equal(await readFile(await (await download).path(), 'utf8'), 'the plan');
   });
 
   test('messages written offline survive a reload and are delivered once', async () => {

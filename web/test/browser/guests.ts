@@ -1,3 +1,4 @@
+import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Cluster } from './cluster.ts';
 import type { People } from './people.ts';
@@ -25,5 +26,30 @@ export function guests(world: () => { cluster: Cluster; people: People }): void 
     } finally {
       await router.stop();
     }
+  });
+
+  test('a message that is forwarded to an external user does not reveal the internal address', async () => {
+    const { cluster, people } = world();
+    const found = await cluster.call<{ people: { id: string }[] }>('alice', 'PersonService/FindPeople', {
+      query: 'Gus',
+    });
+    const gus = found.people[0]?.id;
+    await cluster.call('alice', 'PolicyService/AllowContact', { person: await cluster.personId('pia'), other: gus });
+    const prices = await cluster.createRoom('prices', ['pia']);
+    const seq = await cluster.send('pia', prices, 'Ten a month');
+    const pia = await people.openAs('pia', { path: `/rooms/${prices}` });
+    const original = pia.locator(`.message[data-seq="${seq}"]`);
+    await original.hover();
+    await original.getByRole('button', { name: 'More', exact: true }).click();
+    await pia.getByRole('menuitem', { name: 'Forward' }).click();
+    await pia.getByRole('combobox').fill('Gus');
+    await pia.getByRole('option', { name: /Gus/ }).click();
+    await pia.getByRole('button', { name: 'Forward', exact: true }).click();
+    await pia.getByText('Message forwarded').waitFor();
+    await pia.locator('.room-link', { hasText: 'Gus' }).click();
+    await pia.locator(`.quote-source a[href="/rooms/${prices}/${seq}"]`).waitFor();
+    const { text = '' } = (await cluster.history('pia', pia.url().split('/').at(-1) ?? '')).at(-1) ?? {};
+    assert.deepEqual(text.match(/https?:\/\/[^/]+/g), ['https://hansard.invalid']);
+    await pia.context().close();
   });
 }

@@ -58,9 +58,22 @@ export function input(world: () => { cluster: Cluster; people: People }): void {
     await composer(alice).fill('האם נפגשים מחר?');
     assert.ok(await composer(alice).evaluate(field => field.matches(':dir(rtl)')));
     await alice.keyboard.press('Enter');
-    await alice.locator('.message[data-seq] p:dir(rtl)', { hasText: 'נפגשים' }).waitFor();
+    const question = alice.locator('.message[data-seq] p', { hasText: 'נפגשים' });
+    const [first = 0, last = 0, middle = 0] = await question.evaluate(paragraph => {
+      const [text, range] = [paragraph.firstChild as Text, new Range()];
+      const leftOf = (at: number): number => {
+        range.setStart(text, at);
+        range.setEnd(text, at + 1);
+        return range.getBoundingClientRect().left;
+      };
+      const { left, width } = paragraph.getBoundingClientRect();
+      return [leftOf(0), leftOf(text.length - 1), left + width / 2];
+    });
+    assert.ok(middle < last && last < first, 'the text starts at the right edge, and ends with its question mark');
     const texts = (await cluster.history('bob', room)).flatMap(({ text }) => text ?? []);
     assert.deepEqual(texts, ['日本会议', 'האם נפגשים מחר?']);
+    await cluster.send('bob', room, '- قهوة\n- شاي\n\n> مرحبا');
+    for (const block of ['ul', 'blockquote']) await alice.locator(`.message ${block}:dir(rtl)`).waitFor();
     await alice.context().close();
   });
 

@@ -1,8 +1,15 @@
 // Generates small files for the tests of viewers.
 import type { Page } from 'playwright-core';
 
+const HELVETICA = '<< /Type /Font /Subtype /Type1 /BaseFont /Helvetica >>';
+/** A font that is not embedded, and needs a character map. */
+export const JAPANESE_FONT =
+  '<< /Type /Font /Subtype /Type0 /BaseFont /HeiseiMin-W3 /Encoding /90ms-RKSJ-H /DescendantFonts [<< /Type /Font ' +
+  '/Subtype /CIDFontType0 /BaseFont /HeiseiMin-W3 /FontDescriptor << /FontName /HeiseiMin-W3 /Flags 6 >> ' +
+  '/CIDSystemInfo << /Registry (Adobe) /Ordering (Japan1) /Supplement 2 >> >>] >>';
+
 /** Returns a PDF with one line of text on each page, and a script that would run when it opens. */
-export function pdfOf(lines: string[]): Buffer {
+export function pdfOf(lines: string[], font = HELVETICA): Buffer {
   const pageOf = (line: string, at: number): string[] => {
     const drawing = `0 0.4 0.3 rg 60 700 475 80 re f 0 g BT /F 24 Tf 60 640 Td (${line}) Tj ET`;
     return [
@@ -13,7 +20,7 @@ export function pdfOf(lines: string[]): Buffer {
   const objects = [
     '<< /Type /Catalog /Pages 2 0 R /OpenAction << /S /JavaScript /JS (app.alert(1)) >> >>',
     `<< /Type /Pages /Count ${lines.length} /Kids [${lines.map((_, at) => `${4 + 2 * at} 0 R`).join(' ')}] >>`,
-    '<< /Type /Font /Subtype /Type1 /BaseFont /Helvetica >>',
+    font,
     ...lines.flatMap(pageOf),
   ];
   let [body, table] = ['%PDF-1.4\n', `xref\n0 ${objects.length + 1}\n0000000000 65535 f \n`];

@@ -1,7 +1,7 @@
 // Downloads the files of messages. Routers serve a file only if it is clean and the user may see its message.
 import type { FileJson } from '../../gen/hansard/v1/event_pb.ts';
 import { faultOf, Refused } from '../../session/fault.ts';
-import { accessToken } from '../session.ts';
+import { atRouter, canUseCookie } from './router.ts';
 
 /** The size of the picture cache in bytes. It lets pictures appear immediately when scrolling back. */
 const MAX_CACHE_BYTES = 32e6;
@@ -9,12 +9,10 @@ const cache = new Map<string, { address: string; size: number }>();
 
 export const isPicture = ({ mediaType = '' }: FileJson): boolean => /^image\/(png|jpeg|gif|webp)$/.test(mediaType);
 
-/** With a session cookie, the browser can request a file by itself. A pasted token requires `fetch`. */
-export const hasCookie = (): boolean => !sessionStorage.getItem('hansard.token');
-
 export async function fetchBlob(address: string, options: RequestInit = {}): Promise<Blob> {
-  const headers = { ...options.headers, authorization: `Bearer ${await accessToken()}` };
-  const response = await fetch(address, { ...options, headers });
+  const response = await atRouter(address, (url, token) =>
+    fetch(url, { ...options, headers: { ...options.headers, authorization: `Bearer ${token}` } }),
+  );
   if (response.ok) return response.blob();
   const fault = faultOf(await response.json().catch(() => undefined));
   throw new Refused({ ...fault, message: fault.message || response.statusText });
@@ -46,7 +44,7 @@ export const preview = (address: string): Promise<string> =>
   picture(`${address}${address.includes('?') ? '&' : '?'}preview`);
 
 export async function download(address: string, name: string): Promise<void> {
-  save(hasCookie() ? address : await fetchBlob(address), name);
+  save((await canUseCookie()) ? address : await fetchBlob(address), name);
 }
 
 /** Makes the browser save a blob, or the resource at a URL. */

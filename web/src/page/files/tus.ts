@@ -1,6 +1,6 @@
 // A tus 1.0 upload client. Files are uploaded in parts, so an interruption loses at most one part.
 import { type Fault, faultOf, isRetryable } from '../../session/fault.ts';
-import { accessToken } from '../session.ts';
+import { atRouter } from './router.ts';
 
 const ENDPOINT = '/v1/files';
 /** The size of each PATCH request, which is the most that an interruption can lose. */
@@ -34,11 +34,16 @@ interface Request {
   signal: AbortSignal;
 }
 
+const send = (request: Request): Promise<TusResponse> =>
+  atRouter(request.address, (address, token) => sendWith(token, { ...request, address }));
+
 /** Uses XMLHttpRequest, because `fetch` does not report upload progress. */
-async function send({ method, address, headers, body, onProgress, signal }: Request): Promise<TusResponse> {
-  const token = await accessToken();
-  signal.throwIfAborted();
+function sendWith(
+  token: string,
+  { method, address, headers, body, onProgress, signal }: Request,
+): Promise<TusResponse> {
   return new Promise((resolve, reject) => {
+    signal.throwIfAborted();
     const request = new XMLHttpRequest();
     let idleTimer: ReturnType<typeof setTimeout>;
     const resetIdleTimer = (): void => {

@@ -7,7 +7,8 @@ import { useEffect, useState } from 'preact/hooks';
 import { formatSize } from '../../model/size.ts';
 import { Refused } from '../../session/fault.ts';
 import type { EventJson } from '../../shared/messages.ts';
-import { download, fetchBlob, hasCookie } from '../files/opened.ts';
+import { download, fetchBlob } from '../files/opened.ts';
+import { canUseCookie } from '../files/router.ts';
 import type { Located } from '../files/viewer.tsx';
 import { showError } from '../room/actions.ts';
 import { messageOf } from '../room/open-room.ts';
@@ -84,11 +85,17 @@ function MediaDialog(props: Props): VNode {
   );
 }
 
-function Content({ kind, address, file }: Props): VNode {
+function Content(props: Props): VNode {
+  const [hasCookie, setHasCookie] = useState<boolean>();
+  useEffect(() => void canUseCookie().then(setHasCookie), []);
+  return hasCookie === undefined ? <Loading /> : <Media {...props} hasCookie={hasCookie} />;
+}
+
+function Media({ kind, address, file, hasCookie }: Props & { hasCookie: boolean }): VNode {
   const isAudited = address.includes('?');
   const playable = `${address}${isAudited ? '&' : '?'}play`;
   // A player cannot send a token. An auditor's file is fetched once, so that one access is logged, not one per range.
-  const isStreamed = kind !== 'pdf' && hasCookie() && !isAudited;
+  const isStreamed = kind !== 'pdf' && hasCookie && !isAudited;
   const isTooLarge = !isStreamed && Number(file.bytes) > MAX_LOADED_BYTES;
   const [loaded, setLoaded] = useState<{ blob: Blob; url: string }>();
   const [fault, setFault] = useState(isTooLarge ? t('media-too-large') : '');

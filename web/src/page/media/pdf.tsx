@@ -19,24 +19,32 @@ interface Opened {
   document: PDFDocumentProxy;
   /** The first page's width divided by its height. Other pages have this shape until they are drawn. */
   ratio: number;
-  /** Whether the file has JPEG 2000 images, whose decoder is not included. */
-  lacksImages: boolean;
 }
 
 export function Pdf({ blob, onFault }: { blob: Blob; onFault: (text: string) => void }): VNode {
   const [opened, setOpened] = useState<Opened>();
+  const [isIncomplete, setIncomplete] = useState(false);
   useEffect(() => {
     const port = new Worker(pdfWorker(), { type: 'module' });
     port.onerror = () => onFault(t('pdf-failed'));
     let task: ReturnType<typeof getDocument> | undefined;
     const open = async (): Promise<Opened> => {
       const data = await blob.arrayBuffer();
-      const lacksImages = new TextDecoder('latin1').decode(data).includes('/JPXDecode');
+      // The decoder for JPEG 2000 is not included.
+      setIncomplete(new TextDecoder('latin1').decode(data).includes('/JPXDecode'));
+      // Neither are the character maps of East Asian fonts. Text that needs one is not drawn.
+      class BinaryDataFactory {
+        fetch({ kind }: { kind: string }): Promise<never> {
+          if (kind === 'cMapUrl') setIncomplete(true);
+          return Promise.reject(new Error(`${kind} is not included`));
+        }
+      }
+      const worker = PDFWorker.create({ port });
       // The content security policy forbids both `eval` and WebAssembly.
-      task = getDocument({ data, worker: PDFWorker.create({ port }), isEvalSupported: false, useWasm: false });
+      task = getDocument({ data, worker, BinaryDataFactory, isEvalSupported: false, useWasm: false });
       const document = await task.promise;
       const { width, height } = (await document.getPage(1)).getViewport({ scale: 1 });
-      return { document, ratio: width / height, lacksImages };
+      return { document, ratio: width / height };
     };
     open().then(setOpened, ({ name }: Error) =>
       onFault(t(name === 'PasswordException' ? 'pdf-password' : 'pdf-failed')),
@@ -47,10 +55,10 @@ export function Pdf({ blob, onFault }: { blob: Blob; onFault: (text: string) => 
       task?.destroy().catch(() => undefined);
     };
   }, [blob]);
-  return opened ? <Pages {...opened} /> : <Loading />;
+  return opened ? <Pages {...opened} isIncomplete={isIncomplete} /> : <Loading />;
 }
 
-function Pages({ document, ratio, lacksImages }: Opened): VNode {
+function Pages({ document, ratio, isIncomplete }: Opened & { isIncomplete: boolean }): VNode {
   const scroller = useRef<HTMLElement>(null);
   const [fitted, setFitted] = useState(0);
   const [zoom, setZoom] = useState(0);
@@ -90,7 +98,7 @@ function Pages({ document, ratio, lacksImages }: Opened): VNode {
         <small>{t('pdf-page', { page: current, pages: document.numPages })}</small>
         {zoomButton(1, t('pdf-larger'))}
       </div>
-      {(lacksImages || count < document.numPages) && <small role="status">{t('pdf-incomplete')}</small>}
+      {(isIncomplete || count < document.numPages) && <small role="status">{t('pdf-incomplete')}</small>}
       {/* A scrollable region must be focusable. */}
       <section
         ref={scroller}
@@ -108,7 +116,7 @@ function Pages({ document, ratio, lacksImages }: Opened): VNode {
   );
 }
 
-interface PageProps extends Omit<Opened, 'lacksImages'> {
+interface PageProps extends Opened {
   number: number;
   width: number;
 }

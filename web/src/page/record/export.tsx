@@ -6,7 +6,7 @@ import type { LookJson } from '../../gen/hansard/v1/audit_pb.ts';
 import { faultOf, Refused } from '../../session/fault.ts';
 import { save } from '../files/opened.ts';
 import { messageOf } from '../room/open-room.ts';
-import { accessToken } from '../session.ts';
+import { httpAccess } from '../session.ts';
 import { t } from '../words.ts';
 
 const FORMATS = ['html', 'eml', 'rsmf'];
@@ -72,7 +72,8 @@ async function base64Of(file: File): Promise<string> {
 }
 
 async function saveArchive(body: object): Promise<ArchiveSummary> {
-  const headers = { authorization: `Bearer ${await accessToken()}`, 'content-type': 'application/json' };
+  const [token] = await httpAccess();
+  const headers = { authorization: `Bearer ${token}`, 'content-type': 'application/json' };
   const response = await fetch('/v1/collections/archive', { method: 'POST', headers, body: JSON.stringify(body) });
   if (!response.ok) {
     const fault = faultOf(await response.json().catch(() => undefined));

@@ -24,7 +24,8 @@ export function Line({ text }: { text: string }): VNode {
 function block(of: Block, names: Names): VNode {
   switch (of.kind) {
     case 'paragraph':
-      return <p dir="auto">{inlines(of.inside, names)}</p>;
+      // The style sheet sets a paragraph's direction. With a `dir` of its own, its list or quote would ignore its text.
+      return <p>{inlines(of.inside, names)}</p>;
     case 'heading':
       return (
         <h3 class="heading" dir="auto">

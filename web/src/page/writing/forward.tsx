@@ -7,7 +7,7 @@ import { useEffect, useState } from 'preact/hooks';
 import type { RoomJson } from '../../gen/hansard/v1/room_pb.ts';
 import { captionOf } from '../../model/files.ts';
 import { matches } from '../../model/find.ts';
-import { type Quoted, quoteOf } from '../../model/quote.ts';
+import { HIDDEN_ORIGIN, type Quoted, quoteOf } from '../../model/quote.ts';
 import { byteLength, MAX_TEXT_BYTES } from '../../model/text.ts';
 import type { Entry } from '../../model/timeline.ts';
 import { Refused } from '../../session/fault.ts';
@@ -45,11 +45,11 @@ interface Target {
   person: string;
 }
 
-function quotedOf({ event, seq, text }: Entry): Quoted {
+function quotedOf({ event, seq, text }: Entry, isOutside = false): Quoted {
   const { room, sender = '', files } = event;
   return {
     author: markedNameOf(personOf(sender).peek()),
-    address: `${location.origin}/rooms/${room}/${seq}`,
+    address: `${isOutside ? HIDDEN_ORIGIN : location.origin}/rooms/${room}/${seq}`,
     text: captionOf(text, files),
     files,
     messenger: messengerOf(event),
@@ -57,7 +57,8 @@ function quotedOf({ event, seq, text }: Entry): Quoted {
 }
 
 export function quote(entry: Entry, place: string): void {
-  addToDraft(place, { text: `${quoteOf(quotedOf(entry), '', MAX_TEXT_BYTES - REPLY_BYTES)}\n\n` });
+  const quoted = quotedOf(entry, roomOf(entry.event.room ?? '').peek()?.outside);
+  addToDraft(place, { text: `${quoteOf(quoted, '', MAX_TEXT_BYTES - REPLY_BYTES)}\n\n` });
   document.querySelector<HTMLElement>(place.includes('/') ? '.thread textarea' : '.room-main textarea')?.focus();
 }
 
@@ -153,7 +154,7 @@ function ForwardForm({ entry, target, onOther }: { entry: Entry; target: Target;
   useEffect(() => () => closed.abort(), []);
   const indexes = files.flatMap(({ state }, at) => (state === CLEAN && !omitted.includes(at) ? at : []));
   const quoted: Quoted = {
-    ...quotedOf(entry),
+    ...quotedOf(entry, isOutside),
     files: files.filter((_, at) => !indexes.includes(at)),
     source: { time: entry.time, roomName: showsName ? roomName : '' },
   };

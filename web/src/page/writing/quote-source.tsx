@@ -1,7 +1,7 @@
 // The first line of a quoted or forwarded message. It links to the original only for readers who can open it.
 import type { VNode } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
-import { type QuoteHead, splitQuote } from '../../model/quote.ts';
+import { HIDDEN_ORIGIN, type QuoteHead, splitQuote } from '../../model/quote.ts';
 import type { Block } from '../../model/text.ts';
 import { shortDateTimeOf } from '../../model/time.ts';
 import { publicRooms } from '../directory.ts';
@@ -19,7 +19,7 @@ interface Props {
 /** Returns the source line of a quote and its remaining blocks, if the quote starts with a link to a message. */
 export function withQuoteSource(blocks: Block[]): [source: VNode, blocks: Block[]] | undefined {
   const [head, rest = []] = splitQuote(blocks) ?? [];
-  const { room = '', seq } = (head && targetOf(head.href)) ?? {};
+  const { room = '', seq } = (head && targetOf(head.href.replace(HIDDEN_ORIGIN, location.origin))) ?? {};
   return head && seq ? [<Source head={head} room={room} seq={seq} />, rest] : undefined;
 }
 

@@ -5,7 +5,7 @@ import type { Locator, Page } from 'playwright-core';
 import { accessibilityViolations } from '../accessibility.ts';
 import type { Cluster } from '../cluster.ts';
 import { type People, sendMessage, waitForMessage } from '../people.ts';
-import { pdfOf, recordVideo, UNPLAYABLE_VIDEO, wavOf } from '../samples.ts';
+import { JAPANESE_FONT, pdfOf, recordVideo, UNPLAYABLE_VIDEO, wavOf } from '../samples.ts';
 
 const button = (within: Page | Locator, name: string): Locator => within.getByRole('button', { name, exact: true });
 
@@ -25,6 +25,7 @@ export function text(world: () => { cluster: Cluster; people: People }): void {
     tessa.on('request', request => /\/v1\/files\/\w+\/|\/pdf/.test(request.url()) && fetched.push(request.url()));
     await sendFiles(tessa, 'From the meeting', {
       'plan.pdf': pdfOf(['First page', ...Array<string>(10).fill('More'), 'Last page']),
+      'invoice.pdf': pdfOf(['Total 1,200'], JAPANESE_FONT),
       'minutes.wav': wavOf(600),
       'tour.webm': await recordVideo(tessa),
       'odd.mp4': UNPLAYABLE_VIDEO,
@@ -40,6 +41,7 @@ export function text(world: () => { cluster: Cluster; people: People }): void {
     await tessa.keyboard.press('End');
     await tessa.getByText('Last page').waitFor();
     await tessa.getByText('Page 12 of 12').waitFor();
+    assert.equal(await tessa.getByText("can't be displayed").count(), 0);
     await tessa.getByText('First page').waitFor({ state: 'detached' });
     await tessa.goBack();
     await tessa.getByRole('dialog').waitFor({ state: 'detached' });
@@ -47,6 +49,7 @@ export function text(world: () => { cluster: Cluster; people: People }): void {
     for (const [name, shown] of [
       ['Play tour.webm', tessa.locator('video')],
       ['Play odd.mp4', tessa.getByText("Your browser can't play this file")],
+      ['View invoice.pdf', tessa.getByText("Some pages, text or images can't be displayed")],
       ['View cut.pdf', tessa.getByText("This PDF can't be displayed")],
     ] as const) {
       await button(tessa, name).click();

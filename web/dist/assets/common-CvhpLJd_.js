@@ -1,1 +1,0 @@
-import{Nn as e}from"./common-B9JCXNW3.js";var t=t=>e(t).replace(/(^|[ -])\p{Ll}/gu,e=>e.toUpperCase());export{t};

@@ -1,0 +1,1 @@
+import{Nn as e}from"./common-D9qKKX0e.js";var t=t=>e(t).replace(/(^|[ -])\p{Ll}/gu,e=>e.toUpperCase());export{t};

@@ -1,1 +1,0 @@
-import{L as e,Or as t,Pt as n,Si as r,Xa as i,bi as a,li as o,n as s,t as c,ui as l,uo as u,ur as d,yi as f}from"./common-B9JCXNW3.js";var p=n.peek().language,m=f(p?[p]:navigator.languages);await r(m),t(sessionStorage.getItem(`hansard.token`)??void 0),addEventListener(`click`,l),i(),c(),e(),u(d(s,{}),document.body),navigator.serviceWorker?.register(o(a())).catch(()=>void 0);

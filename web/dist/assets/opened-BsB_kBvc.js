@@ -1,1 +1,0 @@
-export{y as save}from"./common-KTg-QYNv.js";
