@@ -52,7 +52,8 @@ pub const LEVELS: &[Level] = &[
         summary: "layout changes that can be cancelled or undone; homes and sites of named shards; shards that are \
              declared lost; backups of reachable shards; restores that keep offices and homes; \
                   offboarding; second factors; former groups and zones in information barriers; holds on \
-                  groups; recorded webhook URLs and link fetches; authors of imported topics",
+                  groups; recorded webhook URLs and link fetches; authors of imported topics; sponsored guests; e-mailed \
+                  invitations; rooms that follow groups; comments in policies",
     },
     // The next level goes here. Its features either say `since 6` in their table, or check the current level.
 ];
@@ -217,6 +218,16 @@ pub const UPLOAD_SECRET: u64 = 5;
 
 /// The first level at which entries are indexed by kind, room, user and file.
 pub const ENTRY_INDEX: u64 = 5;
+/// The first level with sponsored guests, e-mailed invitations, requests for rooms, and policies that keep their text.
+pub const GUESTS: u64 = 5;
+/// The first level at which a room's members can follow a group.
+pub const GROUP_ROOMS: u64 = 5;
+/// The first level at which a thread's new follower never replaces another.
+pub const KEPT_FOLLOWERS: u64 = 5;
+/// The first level at which a shard stores the outcome of a refusal that its audit log only counts.
+pub const STORED_REFUSALS: u64 = 5;
+/// The first level at which a message records where its Slack attachments begin.
+pub const SLACK_ATTACHMENTS: u64 = 5;
 
 /// The newest level that this program supports.
 pub const NEWEST: u64 = LEVELS.len() as u64;

@@ -25,9 +25,10 @@ pub const MAX_PINS: usize = 100;
 pub const MAX_SAVED: usize = 200;
 /// Members of a group DM. A longer list of names would not work as a title.
 pub const MAX_GROUP_DM_MEMBERS: u64 = 7;
-/// Followers of a thread, besides its author. The most recent repliers and followers are kept. Each reply writes two
-/// rows per follower.
+/// Followers of a thread below feature level 5, besides its author. The most recent ones are kept.
 pub const MAX_PARTICIPANTS: usize = 50;
+/// Followers of a thread. Each reply writes two rows per follower.
+pub const MAX_THREAD_FOLLOWERS: usize = 1_000;
 /// Scheduled messages per user and room. They share one row.
 pub const MAX_SCHEDULED: usize = 50;
 /// Drafts per user and room, including those in threads. They share one row.
@@ -132,6 +133,18 @@ pub const MAX_NOTES_BYTES: usize = 8_192;
 pub const CREDENTIAL_LIFE_S: i64 = 400 * 24 * 3_600;
 /// The default lifetime of an invitation in seconds: a week, because the invitee may be away.
 pub const INVITATION_LIFE_S: i64 = 7 * 24 * 3_600;
+/// Microseconds between two e-mailed links to one account, so that no mailbox is flooded.
+pub const LINK_MAIL_PAUSE_US: i64 = 5 * 60 * 1_000_000;
+/// Guests that one user can sponsor, including those whose accounts have ended. They are listed in one response.
+pub const MAX_SPONSORED_GUESTS: usize = 1_000;
+/// Bytes in an e-mail address, as in SMTP.
+pub const MAX_EMAIL_BYTES: usize = 254;
+/// Bytes in the name of a guest's organisation.
+pub const MAX_ORGANISATION_BYTES: usize = 128;
+/// Bytes in the URL at which guests sign in.
+pub const MAX_GUEST_URL_BYTES: usize = 256;
+/// Rooms per shard that follow a group. They share one row.
+pub const MAX_GROUP_ROOMS: usize = 1_000;
 /// Seconds for which routers may trust a cached credential or a token derived from it.
 pub const DERIVED_TOKEN_LIFE_S: i64 = 3_600;
 /// Messages held for review per user, shard and day: more than a reviewer would read.

@@ -5,7 +5,7 @@ use crate::base::ids::{PersonId, RoomId, ShardId};
 use crate::base::refusal::Refusal;
 use crate::commands::{self, Allowed, Done, Loaded, erase_contents};
 use crate::crypto::tree::Frontier;
-use crate::dedup::{DedupRow, requests};
+use crate::dedup::{DedupRow, Fingerprint, requests};
 use crate::level::FIRST;
 use crate::limits::{CACHED_MEMBERS, CACHED_ROOMS};
 use crate::lookup::head::load_head;
@@ -16,7 +16,7 @@ use crate::proposal::command::{Action, Command};
 use crate::proposal::outcome::Outcome;
 use crate::rules::authorize::{Facts, authorize};
 use crate::rules::meeting::Meeting;
-use crate::rules::rule_id::RuleId;
+use crate::rules::rule_id::{COUNTED_REFUSAL, RuleId};
 use crate::stage::updates::RoomUpdates;
 use crate::stage::{Stage, WarmState};
 use crate::store::dyn_rows::{DynRows, ErrorTrap, ReadFailed};
@@ -165,6 +165,9 @@ impl Shard {
 }
 
 fn apply_one(stage: &mut Stage<'_>, command: &Command) -> Result<Outcome, ReadFailed> {
+    let is_counted = command.rule & COUNTED_REFUSAL != 0;
+    let unflagged = is_counted.then(|| Box::new(Command { rule: command.rule & !COUNTED_REFUSAL, ..command.clone() }));
+    let command = unflagged.as_deref().unwrap_or(command);
     if command.action.is_import() {
         adopt_versions(stage, command);
         return commands::import::apply(stage, command);
@@ -178,7 +181,7 @@ fn apply_one(stage: &mut Stage<'_>, command: &Command) -> Result<Outcome, ReadFa
             }
             None => Ok(None),
         })?;
-        if outcome == Outcome::Refused(Refusal::RequestReused) {
+        if outcome == Outcome::Refused(Refusal::RequestReused) && !is_counted {
             commands::refused::record(stage, command, Refusal::RequestReused);
         }
         return Ok(outcome);
@@ -196,7 +199,8 @@ fn apply_one(stage: &mut Stage<'_>, command: &Command) -> Result<Outcome, ReadFa
         Done::New(outcome, fingerprint) => (outcome, fingerprint),
         Done::Already(outcome) => return Ok(outcome),
         Done::Refused(refusal) => {
-            let fingerprint = commands::refused::record(stage, command, refusal);
+            let fingerprint =
+                if is_counted { Fingerprint::Nothing } else { commands::refused::record(stage, command, refusal) };
             if !refusal.is_final() {
                 return Ok(Outcome::Refused(refusal));
             }
@@ -253,7 +257,7 @@ fn reauthorize(
             command.action,
             Action::Erase { .. } | Action::JudgeFile { .. } | Action::ReleaseFile { .. } | Action::Review { .. }
         );
-        command.actor != PersonId::SYSTEM && !is_compliance
+        (command.actor != PersonId::SYSTEM || matches!(command.action, Action::AddByGroup { .. })) && !is_compliance
     };
     if command.policy < stage.warm.policy && policy_applies() {
         return Ok(Err(Refusal::PolicyChanged));

@@ -309,6 +309,13 @@ const TABLE: &[Row] = &[
         // Started by `ShardHandle::start`, once for each replica.
         start: Start::ByOwner,
     },
+    Row {
+        name: "admissions",
+        purpose: "adds approved users to rooms, and makes rooms follow their groups, in each shard that this node leads",
+        period: |_| Some(crate::shard::ADMISSION_PERIOD),
+        // Started by `ShardHandle::start`, once for each replica.
+        start: Start::ByOwner,
+    },
 ];
 
 fn snapshot_keep() -> Duration {

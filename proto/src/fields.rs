@@ -4,8 +4,8 @@ use std::fmt;
 use std::str::FromStr;
 
 use hansard_domain::limits::{
-    DEFAULT_PAGE, MAX_NAME_BYTES, MAX_NOTES_BYTES, MAX_PAGE, MAX_REACTION_BYTES, MAX_REASON_BYTES, MAX_STALENESS_MS,
-    MAX_SUBJECT_BYTES, MAX_TEXT_BYTES, MAX_TOPIC_BYTES,
+    DEFAULT_PAGE, MAX_EMAIL_BYTES, MAX_NAME_BYTES, MAX_NOTES_BYTES, MAX_PAGE, MAX_REACTION_BYTES, MAX_REASON_BYTES,
+    MAX_STALENESS_MS, MAX_SUBJECT_BYTES, MAX_TEXT_BYTES, MAX_TOPIC_BYTES,
 };
 use hansard_domain::{PersonId, RequestId, Role, RoomId};
 use prost_types::Duration;
@@ -202,6 +202,21 @@ pub fn paragraph<'a>(name: &str, text: &'a str, limit: usize) -> Checked<&'a str
 }
 
 /// Validates the settings that clients store with an account: JSON, or empty.
+/// Validates the form of an e-mail address. Only its mail server knows whether it exists.
+pub fn email<'a>(name: &str, text: &'a str) -> Checked<&'a str> {
+    let text = line(name, text.trim(), MAX_EMAIL_BYTES)?;
+    let is_plain =
+        |part: &str| !part.is_empty() && !part.contains(|c: char| c.is_whitespace() || "@<>,;\"".contains(c));
+    match text.split_once('@').is_some_and(|(local, domain)| is_plain(local) && is_plain(domain)) {
+        true => Ok(text),
+        false => Err(field(
+            reason::INVALID_ARGUMENT,
+            name,
+            format!("`{name}` must be one e-mail address, such as ann@example.com"),
+        )),
+    }
+}
+
 pub fn settings(text: &str) -> Checked<&str> {
     let bounded = bounded(reason::TEXT_TOO_LONG, "settings", text, MAX_NOTES_BYTES)?;
     match text.is_empty() || serde_json::from_str::<serde::de::IgnoredAny>(text).is_ok() {

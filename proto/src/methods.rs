@@ -36,6 +36,8 @@ macro_rules! with_methods {
             MakeRoomPrivateRequest: Chat, Small, Router;
             ShareRoomHistoryRequest: Chat, Small, Router;
             RestrictPostingRequest: Chat, Small, Router;
+            SetRoomGroupRequest: Chat, Small, Router;
+            GetRoomGroupRequest: Chat, Small, Room;
 
             // MessageService
             SendMessageRequest: Chat, Small, Router;
@@ -145,6 +147,14 @@ macro_rules! with_methods {
             AllowContactRequest: Chat, Small, Router;
             RefuseContactRequest: Chat, Small, Router;
             EndContactRequest: Chat, Small, Router;
+            AskRoomAccessRequest: Chat, Small, Router;
+            AllowRoomAccessRequest: Chat, Small, Router;
+
+            // GuestService
+            CreateGuestRequest: Unrestricted, Small, Router;
+            SendGuestInvitationRequest: Unrestricted, Small, Router;
+            SetGuestEndRequest: Unrestricted, Small, Router;
+            ListGuestsRequest: Chat, LongList, Meta;
 
             // ClusterService
             GetClusterStatusRequest: Any, Small, Router, before_notice;
@@ -197,6 +207,7 @@ macro_rules! with_methods {
             AcceptNoticeRequest: Any, Small, Router, before_notice;
             ListAcceptancesRequest: Unrestricted, LongList, Meta;
             SearchRecordRequest: Unrestricted, Search, Router;
+            ListAuthoredRequest: Unrestricted, List, Shards;
             SaveCollectionRequest: Unrestricted, Small, Router;
             ListCollectionsRequest: Unrestricted, LongList, Meta;
             CollectMessagesRequest: Unrestricted, Small, Router;
@@ -219,6 +230,7 @@ macro_rules! with_methods {
             ListBusiestRequest: Operate, List, Shards;
             SetAccountEndRequest: Operate, Small, Router;
             InviteGuestRequest: Operate, Small, Router;
+            InviteByEmailRequest: Operate, Small, Router;
             OffboardPersonRequest: Operate, LongList, Shards;
 
             // ImportService

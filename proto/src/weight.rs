@@ -121,6 +121,7 @@ pub fn response_kib(call: &Call) -> u32 {
         | Call::ReadFile(_)
         | Call::ReadRecordCheckpoint(_)
         | Call::TakeTurn(_)
+        | Call::LeaseGroupDm(_)
         | Call::CountGuess(_)
         | Call::CopyGuess(_)
         | Call::RecordOffboarding(_)

@@ -169,8 +169,8 @@ impl Directory {
             }
             AccountAction::AcceptInvitation { invitation, person, attributes, .. } => {
                 match self.invited.get(&invitation) {
-                    Some(guest) => self.add_alias(person, *guest),
-                    None => self.change(person, None, &attributes, time_us),
+                    Some(guest) if *guest != person => self.add_alias(person, *guest),
+                    _ => self.change(person, None, &attributes, time_us),
                 }
             }
             AccountAction::LinkSubject { person, issuer, subject } => {

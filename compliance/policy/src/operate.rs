@@ -112,6 +112,12 @@ fn authorize_account_action(principal: &Principal, action: &AccountAction) -> Re
     };
     let provision = if principal.provision { Ok(RuleId::DirectoryKeepsPeople) } else { operate };
     match action {
+        // The active policy defines who may sponsor guests, so the replicas check that.
+        AccountAction::MakeAccount { attributes, .. } if attributes.mentions(Attribute::Sponsor) => {
+            Ok(RuleId::SponsorsInvite)
+        }
+        AccountAction::MakeAccount { attributes, .. } if attributes.mentions(Attribute::InvitedBy) => operate,
+        AccountAction::Invitation(_) => Ok(RuleId::SponsorsInvite),
         AccountAction::MakeAccount { attributes, .. } if attributes.id(Attribute::Owner).is_some_and(own) => {
             Ok(RuleId::PeopleKeepAccounts)
         }

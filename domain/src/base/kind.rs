@@ -104,6 +104,10 @@ kinds! {
     PostingOpened = 183, "posting_opened";
     /// A user was given the link to the call that the target message started.
     CallJoined = 184, "call_joined";
+    /// The room's members follow a group from now on.
+    GroupLinked = 185, "group_linked";
+    /// The room's members no longer follow a group.
+    GroupUnlinked = 186, "group_unlinked";
     /// A version of a draft was saved for its author's other devices. It is not a message, and is never sent.
     Draft = 246, "draft";
     /// Only an action's kind: a user creates a branch of an unreachable room. It is logged as `room_created`.
@@ -222,6 +226,12 @@ kinds! {
     ContactsIndexed = 118, "contacts_indexed";
     /// A password reset link was sent to the user's own e-mail address.
     ResetMailed = 131, "reset_mailed";
+    /// An e-mail with an invitation or a password reset link was requested.
+    LinkRequested = 132, "link_requested";
+    /// A link was created that activates an invited account, or resets a guest's password.
+    LinkCreated = 133, "link_created";
+    /// A sponsor extended or ended a guest's account.
+    GuestEndSet = 134, "guest_end_set";
     FaceSet = 190, "face_set";
     /// The user or an operator removed an avatar.
     FaceRemoved = 191, "face_removed";

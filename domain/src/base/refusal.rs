@@ -232,6 +232,11 @@ refusals! {
     ImportNotApproved = 238, "IMPORT_NOT_APPROVED", FailedPrecondition, "the import is not approved for you: a second operator must approve it, and only the operator who requested it can run it (see `hansard import list`)";
     ImportEnded = 239, "IMPORT_ENDED", FailedPrecondition, "the import is finished or cancelled, or its approval has expired: request a new one with `hansard import request`";
     ImportedAccount = 240, "IMPORTED_ACCOUNT", FailedPrecondition, "this account only names an author of imported history, and cannot be changed or used to sign in: invite the user instead";
+    NotSponsor = 251, "NOT_SPONSOR", PermissionDenied, "company policy does not allow you to invite guests, or this guest has another sponsor: ask an operator";
+    GuestEndInvalid = 252, "GUEST_END_INVALID", InvalidArgument, "a guest's account must expire in the future, and within the number of days that company policy allows";
+    AlreadyAccepted = 253, "ALREADY_ACCEPTED", FailedPrecondition, "this user has already accepted the invitation: they can sign in, or reset their password";
+    MailedRecently = 254, "MAILED_RECENTLY", FailedPrecondition, "an e-mail to this user was requested less than five minutes ago: wait, and then send it again";
+    TooManyFollowers = 255, "TOO_MANY_FOLLOWERS", ResourceExhausted, "the thread has reached its limit of 1,000 followers";
 }
 
 impl Refusal {

@@ -5,9 +5,10 @@ use super::mention::is_current_member;
 use super::reply::root_of;
 use super::{Allowed, Done, time_index};
 use crate::base::ids::PersonId;
+use crate::base::refusal::Refusal;
 use crate::dedup::Fingerprint;
-use crate::level::INBOX;
-use crate::limits::{MAX_FOLLOWED_THREADS, MAX_MENTIONS_KEPT, MAX_PARTICIPANTS};
+use crate::level::{INBOX, KEPT_FOLLOWERS};
+use crate::limits::{MAX_FOLLOWED_THREADS, MAX_MENTIONS_KEPT, MAX_PARTICIPANTS, MAX_THREAD_FOLLOWERS};
 use crate::model::content::Content;
 use crate::model::mentions::{FollowedThread, InboxReply, decode_followers, encode_people};
 use crate::model::row::Row;
@@ -26,7 +27,7 @@ pub(super) fn deliver(stage: &mut Stage<'_>, command: &Command, room: RoomAt, ro
     let reply = InboxReply { seq, root, time_us: stage.warm.head.last_us, is_read: false };
     // Replying implies that the author has read the earlier replies.
     change(stage, room, author, |all| read_up_to(all, root, seq))?;
-    // Users mentioned by name start following. Members of a mentioned group do not, as they would displace others.
+    // Users mentioned by name start following. Members of a mentioned group do not, as they could fill the thread.
     if !command.mentioned.is_empty() {
         for person in Content::decode(&command.content.open()).unwrap_or_default().people() {
             if is_current_member(stage, room, person)? {
@@ -62,22 +63,25 @@ pub(super) fn follow(
             put_followers(stage, room, root, &people);
         }
         change(stage, room, person, |all| all.retain(|reply| reply.root != root))?;
-    } else {
-        add_follower(stage, room, root, person)?;
+    } else if !add_follower(stage, room, root, person)?.contains(&person) {
+        return Ok(Done::Refused(Refusal::TooManyFollowers));
     }
     list(stage, room, person, root, (!stop).then_some(allowed.command.stamp_us))?;
     Ok(Done::New(allowed.committed(seq, false), Fingerprint::Nothing))
 }
 
-/// Makes a user the newest follower of a thread, and returns all followers. If there are too many, the oldest is
-/// evicted, except for the very first.
+/// Makes a user the newest follower of a thread unless it is full, and returns all followers. Below feature level 5, the
+/// oldest follower makes way instead, except for the very first.
 fn add_follower(stage: &mut Stage<'_>, room: RoomAt, root: u64, person: PersonId) -> Result<Vec<PersonId>, ReadFailed> {
     let mut people = followers(stage, room, root)?;
+    if people.len() == MAX_THREAD_FOLLOWERS && !people.contains(&person) {
+        return Ok(people);
+    }
     if people.first() != Some(&person) {
         people.retain(|other| *other != person);
         people.push(person);
     }
-    if people.len() > 1 + MAX_PARTICIPANTS {
+    if people.len() > 1 + MAX_PARTICIPANTS && stage.warm.head.level < KEPT_FOLLOWERS {
         list(stage, room, people.remove(1), root, None)?;
     }
     put_followers(stage, room, root, &people);

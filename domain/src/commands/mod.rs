@@ -36,6 +36,7 @@ mod erase;
 pub(crate) mod erase_contents;
 mod file_verdict;
 mod forget_marks;
+mod group_link;
 mod hide;
 mod hook;
 pub(crate) mod import;
@@ -159,6 +160,12 @@ pub(crate) fn apply(stage: &mut Stage<'_>, allowed: &Allowed<'_>, loaded: Option
         (Action::UnshareHistory { .. }, _) => Ok(room_settings::unshare_history(stage, allowed, room)),
         (Action::RestrictPosting { .. }, _) => Ok(room_settings::restrict_posting(stage, allowed, room, true)),
         (Action::OpenPosting { .. }, _) => Ok(room_settings::restrict_posting(stage, allowed, room, false)),
+        (Action::LinkGroup { .. }, _) => group_link::link(stage, allowed, room),
+        (Action::UnlinkGroup { .. }, _) => group_link::unlink(stage, allowed, room),
+        (
+            Action::AddByGroup { link_seq, synced_us, .. } | Action::RemoveByGroup { link_seq, synced_us, .. },
+            Some(subject),
+        ) => group_link::follow(stage, allowed, (room, subject), (link_seq, synced_us)),
         (Action::JoinCall { target, .. }, _) => call::join(stage, allowed, room, target),
         (Action::RemindNow { target, .. }, _) => acknowledge::remind_now(stage, allowed, room, target),
         (Action::AskAcknowledgement { target, .. }, _) => {

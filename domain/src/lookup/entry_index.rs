@@ -80,7 +80,7 @@ pub(crate) fn visit_user<R: Rows>(
 }
 
 /// Returns the next room above `after` in which an entry names `user`. The index must be complete.
-pub(super) fn next_room<R: Rows>(rows: &R, user: PersonId, after: Option<RoomId>) -> Result<Option<RoomId>, R::Error> {
+pub(crate) fn next_room<R: Rows>(rows: &R, user: PersonId, after: Option<RoomId>) -> Result<Option<RoomId>, R::Error> {
     let (prefix, mut next) = (selector::spans(user, None), None);
     let from = if after.is_some() { keys::end_of(&selector::spans(user, after)) } else { prefix.clone() };
     rows.scan(Table::EntryIndex, &from, &keys::end_of(&prefix), false, &mut |key, _| {

@@ -33,7 +33,11 @@ impl Replay {
             | MetaAction::Policy(PolicyAction::RequestContact { .. } | PolicyAction::RefuseContact(_)) => return,
             // Erased entries are missing, so revisions and contact request numbers differ from the original ones.
             MetaAction::Account(AccountAction::ChangeAccount { revision, .. }) => *revision = 0,
-            MetaAction::Policy(PolicyAction::AllowContact { request, .. }) => *request = 0,
+            MetaAction::Policy(
+                PolicyAction::AllowContact { request, .. } | PolicyAction::AllowInRoom { request, .. },
+            ) => {
+                *request = 0;
+            }
             _ => {}
         }
         let Ok(applied) = self.meta.apply(&self.rows, &[&MetaBatch { commands: vec![command] }]);

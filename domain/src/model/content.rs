@@ -210,6 +210,8 @@ values! {
     previews: Previews = 38, MAX_PREVIEWS_BYTES bytes, Filled, since 4;
     /// The origin of an imported entry: see [`Claim`].
     imported: Imported = 39, MAX_CLAIM_BYTES bytes, Claim, since 4;
+    /// The number of bytes at the end of the text that were converted from Slack attachments.
+    attachment_bytes: AttachmentBytes = 40, MAX_TIME_BYTES bytes, Seqs, since 5;
 }
 
 /// The content values that an action requires and allows.

@@ -8,7 +8,7 @@
 
 use crate::base::ids::PersonId;
 use crate::base::wire::{CodecError, Reader, Write};
-use crate::limits::{MAX_MENTIONED, MAX_MENTIONS_KEPT};
+use crate::limits::{MAX_MENTIONED, MAX_MENTIONS_KEPT, MAX_THREAD_FOLLOWERS};
 use crate::model::field::{Field, coded};
 use crate::model::row::Row;
 
@@ -83,12 +83,16 @@ pub(crate) fn encode_people(people: &[PersonId]) -> Vec<u8> {
 }
 
 pub(crate) fn decode_people(bytes: &[u8]) -> Result<Vec<PersonId>, CodecError> {
+    decode_up_to(bytes, MAX_MENTIONED)
+}
+
+fn decode_up_to(bytes: &[u8], limit: usize) -> Result<Vec<PersonId>, CodecError> {
     let mut r = Reader::new(bytes, "mentioned users row");
     r.version(VERSION)?;
-    r.items(MAX_MENTIONED, |r| r.array().map(PersonId::from_bytes))
+    r.items(limit, |r| r.array().map(PersonId::from_bytes))
 }
 
 /// Decodes a thread's followers, as written by [`encode_people`]. Unlike a list of mentions, the list may be empty.
 pub(crate) fn decode_followers(bytes: &[u8]) -> Result<Vec<PersonId>, CodecError> {
-    if bytes == [VERSION] { Ok(Vec::new()) } else { decode_people(bytes) }
+    if bytes == [VERSION] { Ok(Vec::new()) } else { decode_up_to(bytes, MAX_THREAD_FOLLOWERS) }
 }

@@ -7,6 +7,7 @@ pub(crate) mod draft;
 pub mod entry;
 pub(crate) mod field;
 pub mod file;
+pub(crate) mod group_link;
 pub mod hook;
 pub mod import;
 pub mod link_preview;

@@ -362,7 +362,13 @@ fn level_3_formats_match_golden_file() {
     ];
     let policy = Policy::new(PolicySpec::default()).expect("a policy");
     let rules = [
-        MetaAction::Policy(PolicyAction::AllowInRoom { person: ANN, room: ROOM, until_us: 0 }),
+        MetaAction::Policy(PolicyAction::AllowInRoom {
+            person: ANN,
+            room: ROOM,
+            until_us: 0,
+            request: 0,
+            with_history: false,
+        }),
         MetaAction::Policy(PolicyAction::Propose(Box::new(policy))),
         MetaAction::Account(AccountAction::Approve(2)),
     ];

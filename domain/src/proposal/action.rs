@@ -85,6 +85,14 @@ actions! {
 
     /// Lets all members post again.
     OpenPosting(room) {} makes PostingOpened, takes NOTHING, checks BASIC, since 3;
+    /// Makes the room's members follow a group. The content's reason is a [`crate::Audience`].
+    LinkGroup(room) {} makes GroupLinked, takes REASON, checks BASIC, since 5;
+    UnlinkGroup(room) {} makes GroupUnlinked, takes NOTHING, checks BASIC, since 5;
+    /// Adds a member of the room's group. `link_seq` and `synced_us` are those of a [`crate::GroupLink`].
+    AddByGroup(room) { person: PersonId, link_seq: u64, synced_us: i64, }
+        makes nothing as 362, takes NOTHING, checks INTERNAL, since 5;
+    RemoveByGroup(room) { person: PersonId, link_seq: u64, synced_us: i64, }
+        makes nothing as 363, takes REASON, checks INTERNAL, since 5;
 
     /// Joins the call that a message started.
     JoinCall(room) { target: u64, } makes CallJoined, takes NOTHING, checks BASIC, since 3;

@@ -13,6 +13,7 @@ pub mod feed;
 pub mod file;
 pub mod first_level;
 mod followed;
+pub mod group_links;
 pub mod history;
 pub mod hooks;
 pub mod imported;

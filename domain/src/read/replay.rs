@@ -222,6 +222,7 @@ impl<R: Rows> Survivor<'_, R> {
             }
             (Kind::MadePrivate, _) => Action::MakePrivate { room },
             (Kind::HistoryUnshared, _) => Action::UnshareHistory { room },
+            (Kind::GroupUnlinked, _) => Action::UnlinkGroup { room },
             (Kind::HookRemoved, _) => Action::RevokeHook { room, person },
             (Kind::Draft, _) => return skip("a draft is not replayed, because it may have been sent since"),
             (Kind::HookAdded, _) => return skip("the audit log does not store a webhook's secret: create it again"),

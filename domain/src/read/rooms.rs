@@ -50,6 +50,8 @@ pub struct RoomView {
     pub awaits_message: bool,
     /// Whether an import made the user a member.
     pub joined_by_import: bool,
+    /// Whether this is a group DM that all other members have left.
+    pub abandoned: bool,
 }
 
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -156,7 +158,11 @@ pub(super) fn view<R: Rows>(
         }
         _ => false,
     };
+    let abandoned = members == 1
+        && group.as_ref().is_some_and(Vec::is_empty)
+        && super::ids_after(rows, Table::Member, id.as_bytes(), None, 1)?.more;
     Ok(RoomView {
+        abandoned,
         joined_by_import,
         room: id,
         awaits_message,

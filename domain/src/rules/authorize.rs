@@ -9,65 +9,10 @@ use crate::model::member::Member;
 use crate::model::room::{Role, Room, Visibility};
 use crate::proposal::command::Action;
 use crate::rules::meeting::Meeting;
-use crate::rules::{branch, hook, import, room_settings};
+use crate::rules::{branch, group_link, hook, import, room_settings};
 
+pub use crate::rules::facts::{Facts, LoadedFacts, Target};
 pub use crate::rules::rule_id::RuleId;
-
-/// The entry that an action refers to.
-#[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub struct Target {
-    pub author: PersonId,
-    /// The entry's kind. Only messages can be changed.
-    pub kind: Kind,
-    /// Whether the entry's content was deleted or erased.
-    pub redacted: bool,
-}
-
-/// The inputs to [`authorize`], borrowed.
-#[derive(Clone, Copy, Default, Debug)]
-pub struct Facts<'a> {
-    /// The current feature level. 0 counts as level 1.
-    pub level: u64,
-    /// Whether the actor's token has the role "operator".
-    pub operator: bool,
-    /// The action's room, if there is one.
-    pub room: Option<&'a Room>,
-    /// The actor's membership, past or present.
-    pub actor: Option<&'a Member>,
-    /// The membership of the user that the action refers to.
-    pub subject: Option<&'a Member>,
-    pub target: Option<Target>,
-    /// The policy's verdict on the users that the action would bring together.
-    pub meeting: Meeting,
-    /// The policy version that gave the verdict, or 0 without a policy.
-    pub policy: u64,
-    /// Whether an operator is deleting a user's sent messages. No request in a room can set this.
-    pub redacts: bool,
-}
-
-/// The inputs to [`authorize`] that come from rows, owned. See [`crate::read::facts`].
-#[derive(Clone, Default, Debug)]
-pub struct LoadedFacts {
-    pub room: Option<Room>,
-    pub actor: Option<Member>,
-    pub subject: Option<Member>,
-    pub target: Option<Target>,
-}
-
-impl LoadedFacts {
-    /// Borrows the facts, with the feature level set to 1. The caller may override it.
-    pub fn facts(&self) -> Facts<'_> {
-        Facts {
-            level: FIRST,
-            operator: false,
-            room: self.room.as_ref(),
-            actor: self.actor.as_ref(),
-            subject: self.subject.as_ref(),
-            target: self.target,
-            ..Facts::default()
-        }
-    }
-}
 
 /// Checks whether `actor` may perform `action` now, and returns the rule that allows it.
 pub fn authorize(actor: PersonId, action: &Action, facts: &Facts<'_>) -> Result<RuleId, Refusal> {
@@ -173,6 +118,10 @@ pub fn authorize(actor: PersonId, action: &Action, facts: &Facts<'_>) -> Result<
         Action::Remove { .. } | Action::SetRole { .. } | Action::Close { .. } if follows_origin(actor, facts) => {
             branch::follow(action, facts.room, facts.subject)
         }
+        Action::AddByGroup { .. } => {
+            group_link::follow(actor, action, facts.room, facts.subject).and_then(|rule| by_policy(rule, facts))
+        }
+        Action::RemoveByGroup { .. } => group_link::follow(actor, action, facts.room, facts.subject),
         Action::Close { .. } => operate(facts).map(|_| RuleId::OperatorsOperate),
         Action::NameOwner { person, .. } => name_owner(actor, person, facts),
         Action::Remove { .. } if actor == PersonId::SYSTEM => remove_by_policy(facts),
@@ -228,6 +177,9 @@ fn as_member(actor: PersonId, action: &Action, facts: &Facts<'_>) -> Result<Rule
         Action::Invite { person, role, .. } => invite(room, member, person, role, facts),
         Action::Remove { person, .. } => remove(actor, member, person, facts.subject),
         Action::SetRole { role, .. } => set_role(room, member, role, facts.subject),
+        Action::LinkGroup { .. } | Action::UnlinkGroup { .. } => {
+            group_link::change(action, room, member, facts.operator)
+        }
         Action::SetTopic { .. } => owner(member, RuleId::OwnersSetTopic),
         Action::AddHook { .. } | Action::RotateHook { .. } | Action::ResumeHook { .. } | Action::RevokeHook { .. } => {
             hook::manage(action, room, member, facts.subject)

@@ -2,6 +2,8 @@
 
 pub mod authorize;
 mod branch;
+mod facts;
+mod group_link;
 mod hook;
 mod import;
 pub(crate) mod meeting;

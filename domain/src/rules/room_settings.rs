@@ -38,6 +38,7 @@ pub(super) fn allowed_in_archive(action: &Action) -> bool {
         Action::Archive { .. }
             | Action::Unarchive { .. }
             | Action::MakePrivate { .. }
+            | Action::UnlinkGroup { .. }
             | Action::RedactMessage { .. }
             | Action::Remove { .. }
             | Action::SetRole { .. }

@@ -101,6 +101,12 @@ pub enum RuleId {
     InvitedEnter = 42,
     /// `meta`: the approvers named in the policy may approve contacts.
     ApproversDecide = 43,
+    /// A user whom the policy allows to invite guests manages their own guests.
+    SponsorsInvite = 44,
+    /// The cluster adds the members of a group to the rooms that follow it.
+    GroupsAdmit = 45,
+    /// The cluster removes a user who has left the group that a private room follows.
+    GroupsRemove = 46,
     /// Two operators may restore the cluster.
     OperatorsRestore = 47,
     /// Workers may store their positions in the audit log.
@@ -130,6 +136,9 @@ pub enum RuleId {
     /// A joining user sees only new messages, because the policy withholds the earlier history.
     SeenFromNow = 130,
 }
+
+/// A flag in a command's rule: if the command is refused, the proposer has counted that, and it gets no entry.
+pub const COUNTED_REFUSAL: u16 = 1 << 15;
 
 impl RuleId {
     pub const fn number(self) -> u16 {

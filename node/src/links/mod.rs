@@ -21,6 +21,8 @@ pub(crate) struct Routers {
     pub(crate) links: Arc<Links>,
     pub(crate) directory: DirectoryHub,
     pub(crate) turns: task_leases::TaskLeases,
+    /// Kept apart from `turns`, so that users cannot crowd out the routers' own tasks.
+    pub(crate) group_dm_leases: task_leases::TaskLeases,
     pub(crate) provider_keys: provider_keys::ProviderKeyCache,
 }
 
@@ -28,7 +30,14 @@ impl Routers {
     pub(crate) fn new(fanout: Arc<Fanout>) -> Self {
         let links = Arc::new(Links::default());
         let directory = DirectoryHub::new(links.clone());
-        Self { fanout, links, directory, turns: Default::default(), provider_keys: Default::default() }
+        Self {
+            fanout,
+            links,
+            directory,
+            turns: Default::default(),
+            group_dm_leases: Default::default(),
+            provider_keys: Default::default(),
+        }
     }
 
     /// Applies the declarations in a router's request, if it has any.

@@ -1,4 +1,4 @@
-//! Leases on tasks that one router performs on behalf of all routers. Only the leader of `meta` grants leases. It keeps
+//! Leases on tasks that one router performs on behalf of all routers. A leader grants the leases, and keeps
 //! them in memory, so a new leader starts with none.
 
 use std::{
@@ -11,7 +11,7 @@ use bytes::Bytes;
 use hansard_proto::cluster::v1 as wire;
 use tokio::time::Instant;
 
-const MAX_TASKS: usize = 64;
+const MAX_TASKS: usize = 4_096;
 /// The maximum duration of a lease without renewal.
 const MAX_LEASE: Duration = Duration::from_secs(600);
 

@@ -65,6 +65,8 @@ pub struct Message {
     pub text: String,
     /// Whether content was left out. The text then ends with a note that says so.
     pub truncated: bool,
+    /// The number of bytes at the end of the text that come from `attachments`. `None` if the body lacks that field.
+    pub attachment_bytes: Option<usize>,
     /// Whether the body is in no known format, so that the text shows it as a code block.
     pub raw: bool,
     /// The `channel` field.
@@ -152,6 +154,7 @@ fn message(body: &Value, mut document: Document<'_>) -> Result<Message, Error> {
     }
     let (text, truncated) = markdown::write(&document);
     Ok(Message {
+        attachment_bytes: attachment_bytes(body, &text, document.options),
         text,
         truncated,
         raw,
@@ -164,6 +167,18 @@ fn message(body: &Value, mut document: Document<'_>) -> Result<Message, Error> {
         mentions_everyone: document.mentions_everyone,
         mentioned: document.mentioned,
     })
+}
+
+/// Converts the body again without its attachments, to find where they begin.
+fn attachment_bytes(body: &Value, text: &str, options: Options<'_>) -> Option<usize> {
+    body.get("attachments")?;
+    let mut document = Document::new(options);
+    let fields = json::fields(body).filter(|(name, _)| {
+        matches!(&name[..], "text" | "markdown_text" | "blocks" | "mrkdwn" | "link_names" | "username")
+    });
+    slack(&Value::Object(fields.map(|(name, value)| (name.to_owned(), value.clone())).collect()), &mut document);
+    let head = if document.is_empty() { String::new() } else { markdown::write(&document).0 };
+    Some(text.strip_prefix(&head).map_or(0, |attachments| attachments.trim_start_matches('\n').len()))
 }
 
 fn field(body: &Value, name: &str) -> Option<String> {

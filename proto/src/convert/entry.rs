@@ -188,6 +188,7 @@ fn with_content(mut event: v1::Event, content: &[u8], files: FileStates) -> Resu
     // Bots that predate imports must not answer history.
     event.automatic = content.automatic.is_some() || is_imported;
     event.call = content.call.is_some();
+    event.attachment_bytes = content.attachment_bytes.and_then(|count| count.parse().ok()).unwrap_or(0);
     // A reply whose thread was lost in a failover becomes a plain message, and keeps its content.
     event.also_in_room = content.also_in_room.is_some() && event.thread_seq > 0;
     event.released_by = content.reviewer.unwrap_or_default();

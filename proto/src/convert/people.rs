@@ -68,6 +68,9 @@ pub fn own_profile(person: &PersonView, now_us: i64) -> v1::Person {
         ends: attributes.number(Attribute::Ends).map(clamped_timestamp),
         face: Digest::of_avatar(attributes).map(|digest| digest.to_string()).unwrap_or_default(),
         status: status(attributes, now_us),
+        organisation: text(Attribute::Organisation),
+        sponsor: attributes.id(Attribute::Sponsor).map(person_text).unwrap_or_default(),
+        invitation_pending: attributes.has(Attribute::InvitedBy),
     }
 }
 
@@ -150,6 +153,7 @@ pub fn contact((pair, contact): &Pair) -> v1::Contact {
         since: Some(clamped_timestamp(contact.since_us)),
         until: optional_timestamp(contact.until_us),
         by: contact.by.to_string(),
+        with_history: contact.with_history,
     }
 }
 
@@ -162,6 +166,8 @@ pub fn contact_request(number: u64, request: ContactRequest) -> v1::ContactAsk {
         reason: request.reason,
         asked: Some(clamped_timestamp(request.requested_us)),
         state: request.state as i32,
+        room: request.room.map(|access| access.room.to_string()).unwrap_or_default(),
+        with_history: request.room.is_some_and(|access| access.with_history),
     }
 }
 

@@ -48,12 +48,22 @@ pub(crate) struct Dialect<'a> {
 impl Sender<'_> {
     /// Calls a public method as this sender, and retries it while its outcome is unknown.
     pub(crate) async fn call<M: Unary>(&self, request: &M) -> Result<M::Response, Status> {
-        let response = self.call_encoded(M::PATH, request.encode_to_vec().into()).await?;
+        self.call_with_attachments(request, 0).await
+    }
+
+    /// Like [`Self::call`], for a message whose last `attachment_bytes` come from attachments.
+    pub(crate) async fn call_with_attachments<M: Unary>(
+        &self,
+        request: &M,
+        attachment_bytes: usize,
+    ) -> Result<M::Response, Status> {
+        let response = self.call_encoded(M::PATH, request.encode_to_vec().into(), attachment_bytes).await?;
         M::Response::decode(response).map_err(|_| unexpected_response().into_status())
     }
 
-    async fn call_encoded(&self, method: &str, request: Bytes) -> Result<Bytes, Status> {
-        retry(self.deadline, || Box::pin(unary::call_bytes(self.edge, self.who, method, request.clone()))).await
+    async fn call_encoded(&self, method: &str, request: Bytes, attachment_bytes: usize) -> Result<Bytes, Status> {
+        let call = || unary::call_with_attachments(self.edge, self.who, (method, request.clone()), attachment_bytes);
+        retry(self.deadline, || Box::pin(call())).await
     }
 
     /// Counts a refusal by this router towards the sender's entries in the audit log.
@@ -113,7 +123,7 @@ impl Sender<'_> {
             automatic: true,
             ..Default::default()
         };
-        match self.call(&send).await {
+        match self.call_with_attachments(&send, message.attachment_bytes.unwrap_or(0)).await {
             Ok(sent) => sent.commit.map(|commit| commit.seq).ok_or_else(|| unexpected_response().into_status()),
             Err(why) if status::refusal_of(&why) == Some(Refusal::RequestReused) => {
                 self.first_outcome(request, room).await

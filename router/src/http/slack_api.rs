@@ -147,8 +147,9 @@ async fn post_message(sender: &Sender<'_>, headers: &HeaderMap, body: &[u8]) -> 
 }
 
 async fn update(sender: &Sender<'_>, body: &[u8]) -> Result<Value, Status> {
-    let (room, message) = read_message(sender, body).await?;
+    let (room, mut message) = read_message(sender, body).await?;
     let target_seq = message_seq(sender, "ts", message.ts.as_deref())?;
+    keep_omitted_parts(sender, room, target_seq, &mut message).await?;
     let edit = v1::EditMessageRequest {
         request_id: RequestId::from_bytes(sender.edge.entropy().id()).to_string(),
         room: room.to_string(),
@@ -158,9 +159,31 @@ async fn update(sender: &Sender<'_>, body: &[u8]) -> Result<Value, Status> {
         mention_all: message.mentions_everyone,
         ..Default::default()
     };
-    sender.call(&edit).await?;
+    sender.call_with_attachments(&edit, message.attachment_bytes.unwrap_or(0)).await?;
     let updated = json!({ "type": "message", "user": sender.who.person.to_string(), "text": edit.text });
     Ok(json!({ "ok": true, "channel": edit.room, "ts": ts_of(target_seq), "text": edit.text, "message": updated }))
+}
+
+/// Completes an update as Slack does. Without `attachments`, the message keeps its attachments. With only
+/// `attachments`, it keeps its text or blocks.
+async fn keep_omitted_parts(sender: &Sender<'_>, room: RoomId, seq: u64, update: &mut Message) -> Result<(), Status> {
+    if update.attachment_bytes.is_some_and(|count| count < update.text.len()) {
+        return Ok(());
+    }
+    let read =
+        v1::ListHistoryRequest { room: room.to_string(), after_seq: seq - 1, page_size: 1, ..Default::default() };
+    let Some(old) = sender.call(&read).await?.events.into_iter().find(|event| event.seq == seq) else { return Ok(()) };
+    let start = old.text.len().saturating_sub(old.attachment_bytes as usize);
+    let Some((head, attachments)) = old.text.split_at_checked(start) else { return Ok(()) };
+    let (head, attachments) = match update.attachment_bytes {
+        Some(_) => (head.trim_end_matches('\n'), update.text.as_str()),
+        None => (update.text.as_str(), attachments),
+    };
+    if head.is_empty() || attachments.is_empty() {
+        return Ok(());
+    }
+    (update.attachment_bytes, update.text) = (Some(attachments.len()), format!("{head}\n{attachments}"));
+    Ok(())
 }
 
 async fn permalink(sender: &Sender<'_>, origin: &str, body: &[u8]) -> Result<Value, Status> {

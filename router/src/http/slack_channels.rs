@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use hansard_domain::limits::MAX_PAGE;
-use hansard_domain::{Refusal, RoomId};
+use hansard_domain::{Refusal, RequestId, RoomId};
 use hansard_proto::rpc::Status;
 use hansard_proto::{fields, status, v1};
 use hansard_router_base::{reason, refuse};
@@ -15,16 +15,19 @@ use crate::unary::reachable_rooms;
 
 /// The maximum number of pages of the caller's rooms that are searched for a name.
 const MAX_SEARCHED_PAGES: usize = 10;
+/// The maximum number of rooms with one name whose history is checked for a message from the caller.
+const MAX_NAMESAKES: usize = 8;
+
 /// How long a page may take before the shards are searched separately. Both searches together leave half of the
 /// request's time for posting.
 const PAGE_TIMEOUT: Duration = Duration::from_secs(2);
 
-/// Resolves a room's id, or the name of one of the caller's rooms. Names are not unique, and anyone can invite a bot to
-/// a namesake, so an ambiguous name is refused.
+/// Resolves a room's id, a user's id, or the name of one of the caller's rooms. Names are not unique, and anyone can
+/// invite a bot to a namesake, so an ambiguous name means the only such room in which the caller has posted.
 pub(super) async fn find_room(sender: &Sender<'_>, channel: Option<&str>) -> Result<RoomId, Status> {
     let channel = channel.unwrap_or_default().trim();
     if let Ok(room) = channel.parse() {
-        return Ok(room);
+        return Box::pin(room_or_direct(sender, room)).await;
     }
     let name = bare_name(channel);
     if name.is_empty() {
@@ -40,8 +43,36 @@ pub(super) async fn find_room(sender: &Sender<'_>, channel: Option<&str>) -> Res
         [] => {
             Err(not_found(sender, "the caller is not a member of a room with this name: invite it to the room first"))
         }
-        _ => Err(not_found(sender, "the caller is a member of several rooms with this name: use the room's id")),
+        namesakes => {
+            let mut used = Vec::new();
+            if namesakes.len() <= MAX_NAMESAKES {
+                for room in namesakes {
+                    used.extend(has_posted(sender, room).await.then_some(room));
+                }
+            }
+            match used.as_slice() {
+                [room] => Ok(fields::room(&room.id)?),
+                _ => {
+                    Err(not_found(sender, "the caller is a member of several rooms with this name: use the room's id"))
+                }
+            }
+        }
     }
+}
+
+/// Returns the caller's direct message with a user if the id is a user's, and otherwise the room with that id.
+async fn room_or_direct(sender: &Sender<'_>, id: RoomId) -> Result<RoomId, Status> {
+    // Posting to a room must not depend on `meta`, so users are looked up only if no room has this id.
+    match timeout(PAGE_TIMEOUT, sender.call(&v1::GetRoomRequest { room: id.to_string() })).await {
+        Ok(Err(why)) if status::refusal_of(&why) == Some(Refusal::RoomUnknown) => {}
+        _ => return Ok(id),
+    }
+    if sender.call(&v1::GetPeopleRequest { ids: vec![id.to_string()] }).await?.people.is_empty() {
+        return Ok(id);
+    }
+    let request_id = RequestId::from_bytes(sender.edge.entropy().id()).to_string();
+    let opened = sender.call(&v1::OpenDirectRoomRequest { request_id, person: id.to_string() }).await?;
+    Ok(fields::room(&opened.room.unwrap_or_default().id)?)
 }
 
 /// Searches all of the caller's rooms. Returns `None` if a shard is unreachable.

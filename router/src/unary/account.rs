@@ -1,6 +1,6 @@
 //! `AccountService`.
 
-use hansard_domain::limits::CREDENTIAL_LIFE_S;
+use hansard_domain::limits::{CREDENTIAL_LIFE_S, MAX_EMAIL_BYTES};
 use hansard_domain::meta::compliance::approvals::ApprovalAction;
 use hansard_domain::meta::compliance::policy::{PolicyAction, Zone};
 use hansard_domain::meta::identity::{
@@ -21,8 +21,6 @@ use hansard_router_base::refuse::{Fault, field, invalid_argument, unexpected_res
 use tonic::Code;
 
 use super::{Cx, Serve, policy, views};
-
-const MAX_EMAIL: usize = 254;
 
 impl Cx<'_> {
     pub(super) async fn change(&self, request: RequestId, action: &AccountAction) -> Result<wire::MetaChanged, Fault> {
@@ -193,7 +191,7 @@ async fn invite(
 ) -> Result<v1::CreateInvitationResponse, Fault> {
     let request = fields::request(&req.request_id)?;
     let name = fields::line("name", &req.name, 256)?;
-    let email = fields::line("email", &req.email, MAX_EMAIL)?;
+    let email = fields::line("email", &req.email, MAX_EMAIL_BYTES)?;
     let mut attributes = more.with(Attribute::Name, name).with(Attribute::Email, email);
     attributes.set_flag(Attribute::Operator, req.operator);
     attributes.set_number(Attribute::Zone, zone(req.zone)?);
@@ -209,7 +207,8 @@ async fn invite(
         display_name = known.map(|person| person.name.clone());
         // The link's page asks for the sign-in name and suggests this attribute's value.
         let signs_in_as = known.map_or("", |person| &person.user_name);
-        attributes.set(Attribute::Email, Some(signs_in_as).filter(|name| name.len() <= MAX_EMAIL).unwrap_or_default());
+        attributes
+            .set(Attribute::Email, Some(signs_in_as).filter(|name| name.len() <= MAX_EMAIL_BYTES).unwrap_or_default());
     }
     let guest = attributes.id(Attribute::Guest);
     let (kind, person) = (CredentialKind::Invitation, cx.who.person);

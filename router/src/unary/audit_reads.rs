@@ -53,6 +53,18 @@ impl Serve for v1::ListScopedRoomsRequest {
     }
 }
 
+impl Serve for v1::ListAuthoredRequest {
+    async fn serve(self, cx: &Cx<'_>) -> Result<Self::Response, Fault> {
+        let read = |shard, page_size, page_token| {
+            let request = v1::ListAuthoredRequest { page_size, page_token, ..self.clone() };
+            async move { cx.read(shard, &request).await.map(|page| (page.messages, page.next_page_token)) }
+        };
+        let walk = Walk { shards: cx.confirmed_shards().await?, reads: RECORDED_READS, first_token: "" };
+        let (messages, next_page_token) = walk.page(self.page_size, &self.page_token, read).await?;
+        Ok(v1::ListAuthoredResponse { messages, next_page_token })
+    }
+}
+
 impl Serve for v1::SearchRecordRequest {
     async fn serve(self, cx: &Cx<'_>) -> Result<Self::Response, Fault> {
         let wire::LookAtShard { request_id, case, reason, .. } = access_request(cx, self.look)?;

@@ -24,7 +24,8 @@ impl Serve for v1::EditMessageRequest {
     async fn serve(self, cx: &Cx<'_>) -> Result<Self::Response, Fault> {
         let target = fields::seq("target_seq", self.target_seq)?;
         let content = proposals::message_content(&self.text, &self.mentions, self.mention_all, &self.mention_groups)?;
-        let content = Content { confirmed: self.confirmed.then(String::new), ..content }.encode();
+        let (confirmed, attachment_bytes) = (self.confirmed.then(String::new), cx.attachment_mark());
+        let content = Content { confirmed, attachment_bytes, ..content }.encode();
         let proposal = change(&self.request_id, &self.room, |room| Action::EditMessage { room, target }, content)?;
         Ok(v1::EditMessageResponse { commit: cx.commit(proposal).await? })
     }

@@ -2,11 +2,13 @@
 //! checks each invitation as in any room, and a retry resumes where the first attempt stopped.
 
 use std::collections::BTreeSet;
+use std::time::Duration;
 
 use bytes::Bytes;
 use hansard_domain::limits::{MAX_GROUP_DM_MEMBERS, MAX_PAGE};
 use hansard_domain::{Action, Content, PersonId, Refusal, RequestId, Role, RoomId, Visibility, stored_text};
 use hansard_proto::cluster::v1::ReuseRoom;
+use hansard_proto::cluster::v1::TakeTurn;
 use hansard_proto::cluster::v1::node_call::Call;
 use hansard_proto::cluster::v1::node_reply::Outcome;
 use hansard_proto::convert::bytes;
@@ -17,11 +19,18 @@ use hansard_router_base::own_update::OwnUpdate;
 use hansard_router_base::reason;
 use hansard_router_base::refuse::{Fault, invalid_argument, unexpected_response};
 use hansard_router_base::requests::proposal::Proposal;
+use tokio::time::Instant;
 
 use super::{Cx, Serve, rooms};
 
 /// The maximum number of pages of the caller's rooms that are searched for a group DM with the same members.
 const MAX_SEARCHED_PAGES: usize = 10;
+
+/// Longer than creating a group DM takes between distant offices.
+const LEASE_PERIOD: Duration = Duration::from_secs(4);
+const LEASE_POLL_INTERVAL: Duration = Duration::from_millis(50);
+/// Longer than a round trip between distant offices.
+const LEASE_TIMEOUT: Duration = Duration::from_millis(500);
 
 impl Serve for v1::OpenGroupTalkRequest {
     async fn serve(self, cx: &Cx<'_>) -> Result<Self::Response, Fault> {
@@ -35,13 +44,48 @@ impl Serve for v1::OpenGroupTalkRequest {
             );
             return Err(invalid_argument("people", wanted));
         }
-        match Box::pin(reuse_or_create(cx, request, &people)).await {
+        let lease = Lease::new(cx, request, &people);
+        lease.acquire().await;
+        let opened = match Box::pin(reuse_or_create(cx, request, &people)).await {
             // A concurrent attempt may have chosen another room. The second pass finds its choice.
             Err(fault) if fault.has_reason(Refusal::RequestReused.reason()) => {
                 Box::pin(reuse_or_create(cx, request, &people)).await
             }
             opened => opened,
+        };
+        lease.take(Duration::ZERO).await;
+        opened
+    }
+}
+
+/// Lets members who open the same group DM at the same time take turns, so that the second finds the first one's room.
+/// If the lease's shard is unreachable, a duplicate is better than a refusal.
+struct Lease<'a> {
+    cx: &'a Cx<'a>,
+    request: RequestId,
+    /// A hash of the members' ids, which also picks the shard.
+    key: RoomId,
+}
+
+impl<'a> Lease<'a> {
+    fn new(cx: &'a Cx<'a>, request: RequestId, others: &BTreeSet<PersonId>) -> Self {
+        let members: BTreeSet<&[u8]> = others.iter().chain([&cx.who.person]).map(|id| &id.as_bytes()[..]).collect();
+        let hash = RequestId::from_parts(&Vec::from_iter(members));
+        Self { cx, request, key: RoomId::from_bytes(*hash.as_bytes()) }
+    }
+
+    async fn acquire(&self) {
+        let deadline = Instant::now() + LEASE_PERIOD;
+        while !self.take(LEASE_PERIOD).await && Instant::now() < deadline {
+            tokio::time::sleep(LEASE_POLL_INTERVAL).await;
         }
+    }
+
+    /// Takes the lease for `period`. Returns false only if another request is known to hold it.
+    async fn take(&self, period: Duration) -> bool {
+        let (what, router, holds_s) = (self.key.to_string(), bytes(self.request), period.as_secs() as u32);
+        let call = self.cx.call_node(Target::Room(self.key), Call::LeaseGroupDm(TakeTurn { what, router, holds_s }));
+        !matches!(tokio::time::timeout(LEASE_TIMEOUT, Box::pin(call)).await, Ok(Ok(Outcome::Turn(turn))) if !turn.own)
     }
 }
 
@@ -119,7 +163,10 @@ async fn find(cx: &Cx<'_>, people: &[String]) -> Result<Option<v1::Room>, Fault>
     for _ in 0..MAX_SEARCHED_PAGES {
         let list = v1::ListRoomsRequest { page_size: MAX_PAGE as i32, page_token, ..Default::default() };
         let page = Box::pin(list.serve(cx)).await?;
-        let found = page.rooms.into_iter().find(|room| room.group_talk && room.peers == people && !room.closed);
+        let found = page
+            .rooms
+            .into_iter()
+            .find(|room| room.group_talk && room.peers == people && !room.closed && !room.abandoned);
         if found.is_some() || page.next_page_token.is_empty() {
             return Ok(found);
         }

@@ -47,9 +47,11 @@ impl Serve for v1::SendMessageRequest {
             confirmed,
         };
         let mut proposal = proposals::send(&send)?;
-        if also_in_room && thread_seq > 0 {
+        let (also_in_room, attachment_bytes) =
+            ((also_in_room && thread_seq > 0).then(String::new), cx.attachment_mark());
+        if also_in_room.is_some() || attachment_bytes.is_some() {
             let content = Content::decode(&proposal.content).unwrap_or_default();
-            proposal.content = Content { also_in_room: Some(String::new()), ..content }.encode();
+            proposal.content = Content { also_in_room, attachment_bytes, ..content }.encode();
         }
         let proposal = files::attach(cx.edge, cx.who, proposal, has_text, &files).await?;
         let (room, request) = (proposal.room, proposal.request);

@@ -16,6 +16,7 @@ mod dry_run;
 mod erasure;
 mod failover;
 mod group_dms;
+mod guests;
 mod hooks;
 mod import_history;
 mod import_requests;
@@ -81,6 +82,8 @@ struct Cx<'a> {
     session: u64,
     /// Present if the caller accepts stale data for unreachable rooms.
     as_of: Option<&'a as_of::Oldest>,
+    /// For a message from the Slack API: how many bytes at its end come from attachments.
+    attachment_bytes: usize,
 }
 
 /// A request that the router can serve. Every row of the method table needs an implementation. `dispatch` generates
@@ -131,6 +134,17 @@ pub(crate) async fn call_bytes(edge: &Edge, who: &Principal, method: &str, body:
     Ok(call_grpc(edge, who, method, body).await?.0)
 }
 
+/// Like [`call_bytes`], for sending or editing a message that ends with converted Slack attachments.
+pub(crate) async fn call_with_attachments(
+    edge: &Edge,
+    who: &Principal,
+    (method, body): (&str, Bytes),
+    attachment_bytes: usize,
+) -> Result<Bytes, Status> {
+    let cx = Cx { attachment_bytes, ..Cx::new(edge, who, 0) };
+    Ok(call_in(cx, method, Body::Bytes(body)).await?.0.bytes.into())
+}
+
 /// Handles a plain HTTP call, whose request and response are ProtoJSON.
 pub(crate) async fn call_json(edge: &Edge, who: &Principal, method: &str, body: Vec<u8>) -> Result<String, Status> {
     let (response, _) = call(edge, who, 0, method, Body::Json(body)).await?;
@@ -167,7 +181,10 @@ async fn call(
     path: &str,
     body: Body,
 ) -> Result<(EncodedResponse, bool), Status> {
-    let cx = Cx { edge, who, session, as_of: None };
+    call_in(Cx::new(edge, who, session), path, body).await
+}
+
+async fn call_in(cx: Cx<'_>, path: &str, body: Body) -> Result<(EncodedResponse, bool), Status> {
     let handler = pin!(async {
         let method = authorize(&cx, path).await.map_err(Fault::Router)?;
         if method.path == v1::SyncRoomsRequest::PATH {
@@ -176,7 +193,7 @@ async fn call(
         }
         dispatch::dispatch(&cx, method, body).await
     });
-    edge.refusals().dispatch(who, handler).await
+    cx.edge.refusals().dispatch(cx.who, handler).await
 }
 
 /// Returns the method if it exists, the token's scopes allow it, and the caller has accepted any notice that it
@@ -198,7 +215,17 @@ async fn authorize(cx: &Cx<'_>, path: &str) -> Result<&'static Method, Status> {
     Ok(method)
 }
 
-impl Cx<'_> {
+impl<'a> Cx<'a> {
+    fn new(edge: &'a Edge, who: &'a Principal, session: u64) -> Self {
+        Self { edge, who, session, as_of: None, attachment_bytes: 0 }
+    }
+
+    /// Returns the content value that marks a message's Slack attachments, if it has any and the level allows it.
+    fn attachment_mark(&self) -> Option<String> {
+        let has_level = || self.edge.directory().feature_level() >= hansard_domain::level::SLACK_ATTACHMENTS;
+        (self.attachment_bytes > 0 && has_level()).then(|| self.attachment_bytes.to_string())
+    }
+
     /// Forwards a public read request to a node.
     async fn read<M: Unary>(&self, target: Target, request: &M) -> Result<M::Response, Fault> {
         let response = self.read_encoded(target, M::PATH, request.encode_to_vec()).await?;

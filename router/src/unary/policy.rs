@@ -4,7 +4,7 @@ use std::collections::HashMap;
 
 use bytes::Bytes;
 use hansard_domain::limits::{MAX_PAGE, MAX_REASON_BYTES, MAX_SUBJECT_BYTES};
-use hansard_domain::meta::compliance::policy::{Policy, PolicyAction};
+use hansard_domain::meta::compliance::policy::{Policy, PolicyAction, RoomAccess};
 use hansard_domain::meta::identity::Attribute;
 use hansard_domain::{GroupId, PersonId, Refusal, RoomId, level};
 use hansard_policy::rules::{Draft, TextError};
@@ -23,7 +23,7 @@ use tonic::Code;
 use super::account::approval_from_result;
 use super::hooks::level_too_low_if_unknown;
 use super::page::PageCursor;
-use super::{Cx, Serve, views};
+use super::{Cx, Serve, rooms, views};
 
 const DAY_US: i64 = 24 * 3_600 * 1_000_000;
 
@@ -120,7 +120,16 @@ impl Serve for v1::ProposePolicyRequest {
         cx.only_operators()?;
         let policy = resolve(cx, &self.text).await?;
         let explain = explain_old_node(policy.min_level());
-        let done = cx.change_policy(request, &PolicyAction::Propose(Box::new(policy))).await.map_err(explain)?;
+        let keeps_source = cx.edge.directory().feature_level() >= level::GUESTS;
+        let kept = if keeps_source { policy.clone().with_source(&self.text) } else { policy.clone() };
+        let done = match cx.change_policy(request, &PolicyAction::Propose(Box::new(kept))).await {
+            // The first attempt may have been made at an earlier feature level.
+            Err(fault) if keeps_source && fault.has_reason(Refusal::RequestReused.reason()) => {
+                cx.change_policy(request, &PolicyAction::Propose(Box::new(policy))).await
+            }
+            done => done,
+        };
+        let done = done.map_err(explain)?;
         Ok(v1::ProposePolicyResponse { act: approval_from_result(cx, &done).await? })
     }
 }
@@ -211,7 +220,7 @@ impl Serve for v1::AskContactRequest {
         let reason = fields::paragraph("reason", &self.reason, MAX_REASON_BYTES)?;
         // The response is the same whether or not the name matches a user.
         let person = find_person(cx, name).await?.unwrap_or(PersonId::SYSTEM);
-        let ask = PolicyAction::RequestContact { person, name: name.to_owned(), reason: reason.to_owned() };
+        let ask = PolicyAction::RequestContact { person, name: name.to_owned(), reason: reason.to_owned(), room: None };
         cx.change_policy(request, &ask).await?;
         Ok(v1::AskContactResponse {})
     }
@@ -224,26 +233,67 @@ impl Serve for v1::AllowContactRequest {
         let room = if self.room.is_empty() { None } else { Some(fields::room(&self.room)?) };
         let pair = [person, if room.is_some() { person } else { fields::person("other", &self.other)? }];
         let ask = if self.ask.is_empty() { 0 } else { fields::number("ask", &self.ask)? };
-        let until_us = match fields::expiry("until", self.until)? {
-            Some(until_s) => until_s.saturating_mul(1_000_000),
-            None => {
-                // Round to midnight UTC, so that a retry produces the same command.
-                let pair = wire::PairAt { people: vec![bytes(pair[0]), bytes(cx.who.person)], at_us: 0 };
-                match i64::from(query_policy(cx, About::Pair(pair)).await?.contact_days) {
-                    0 => 0,
-                    days => (cx.edge.clock().now_us().div_euclid(DAY_US) + days + 1) * DAY_US,
-                }
-            }
-        };
+        let until_us = approval_end(cx, person, self.until).await?;
         if let Some(room) = room {
             check_room(cx, room).await?;
         }
         let allow = match room {
-            Some(room) => PolicyAction::AllowInRoom { person, room, until_us },
+            Some(room) => PolicyAction::AllowInRoom { person, room, until_us, request: 0, with_history: false },
             None => PolicyAction::AllowContact { pair, until_us, request: ask },
         };
         cx.change_policy(request, &allow).await?;
         Ok(v1::AllowContactResponse {})
+    }
+}
+
+/// Returns when an approval ends, or 0 for never. The default comes from the policy.
+async fn approval_end(cx: &Cx<'_>, person: PersonId, until: Option<prost_types::Timestamp>) -> Result<i64, Fault> {
+    if let Some(until_s) = fields::expiry("until", until)? {
+        return Ok(until_s.saturating_mul(1_000_000));
+    }
+    let pair = wire::PairAt { people: vec![bytes(person), bytes(cx.who.person)], at_us: 0 };
+    Ok(match i64::from(query_policy(cx, About::Pair(pair)).await?.contact_days) {
+        0 => 0,
+        // Round to midnight UTC, so that a retry produces the same command.
+        days => (cx.edge.clock().now_us().div_euclid(DAY_US) + days + 1) * DAY_US,
+    })
+}
+
+impl Serve for v1::AskRoomAccessRequest {
+    async fn serve(self, cx: &Cx<'_>) -> Result<Self::Response, Fault> {
+        let (request, room) = (fields::request(&self.request_id)?, fields::room(&self.room)?);
+        let person = fields::person("person", &self.person)?;
+        let reason = fields::paragraph("reason", &self.reason, MAX_REASON_BYTES)?.to_owned();
+        // The approver should see only requests that the requester could carry out.
+        let view = rooms::view(cx, room).await?.ok_or_else(unexpected_response)?;
+        let refusal = match view.role() {
+            _ if view.visibility() == v1::Visibility::Direct => Some(Refusal::DirectRoom),
+            v1::Role::Owner | v1::Role::Member => None,
+            v1::Role::Guest => Some(Refusal::NotAllowed),
+            v1::Role::Unspecified => Some(Refusal::NotMember),
+        };
+        if let Some(refusal) = refusal {
+            return Err(Fault::Router(status::from_refusal(refusal)));
+        }
+        rooms::exists(cx, person).await?;
+        let room = Some(RoomAccess { room, with_history: self.with_history });
+        let ask = PolicyAction::RequestContact { person, name: person.to_string(), reason, room };
+        cx.change_policy(request, &ask).await.map_err(level_too_low_if_unknown)?;
+        Ok(v1::AskRoomAccessResponse {})
+    }
+}
+
+impl Serve for v1::AllowRoomAccessRequest {
+    async fn serve(self, cx: &Cx<'_>) -> Result<Self::Response, Fault> {
+        let (id, request) = (fields::request(&self.request_id)?, fields::number("ask", &self.ask)?);
+        let (room, person) = (fields::room(&self.room)?, fields::person("person", &self.person)?);
+        if request == 0 {
+            return Err(Fault::Router(status::from_refusal(Refusal::ContactUnknown)));
+        }
+        let until_us = approval_end(cx, person, self.until).await?;
+        let allow = PolicyAction::AllowInRoom { person, room, until_us, request, with_history: self.with_history };
+        cx.change_policy(id, &allow).await.map_err(level_too_low_if_unknown)?;
+        Ok(v1::AllowRoomAccessResponse {})
     }
 }
 

@@ -24,7 +24,7 @@ pub(crate) type Filter<'a> = &'a (dyn Fn(&v1::Room) -> bool + Sync);
 /// shard counts as that shard.
 pub(crate) async fn find(edge: &Edge, who: &Principal, wanted: Filter<'_>) -> Result<(Vec<v1::Room>, bool), Status> {
     let oldest = Oldest::none();
-    let cx = &Cx { edge, who, session: 0, as_of: Some(&oldest) };
+    let cx = &Cx { as_of: Some(&oldest), ..Cx::new(edge, who, 0) };
     authorize(cx, v1::ListRoomsRequest::PATH).await.inspect_err(|refused| edge.refusals().add(who, refused))?;
     let list = &v1::ListRoomsRequest { page_size: MAX_PAGE as i32, ..Default::default() };
     let shards = edge.directory().shards();

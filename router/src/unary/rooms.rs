@@ -121,6 +121,28 @@ impl Serve for v1::InviteMemberRequest {
     }
 }
 
+impl Serve for v1::SetRoomGroupRequest {
+    async fn serve(self, cx: &Cx<'_>) -> Result<Self::Response, Fault> {
+        let proposal = if self.group.is_empty() {
+            change(&self.request_id, &self.room, |room| Action::UnlinkGroup { room }, Bytes::new())?
+        } else {
+            let invalid = || invalid_argument("group", "`group` must be a group's id, `everyone`, or empty");
+            let audience = hansard_domain::Audience::parse(&self.group).ok_or_else(invalid)?;
+            cx.only_operators()?;
+            if let hansard_domain::Audience::Group(group) = audience {
+                let wanted =
+                    hansard_proto::cluster::v1::ReadGroups { groups: vec![bytes(group)], ..Default::default() };
+                if super::policy::groups_of(cx, wanted).await?.0.is_empty() {
+                    return Err(Fault::Router(status::from_refusal(Refusal::GroupUnknown)));
+                }
+            }
+            let content = Content { reason: Some(audience.to_string()), ..Content::default() };
+            change(&self.request_id, &self.room, |room| Action::LinkGroup { room }, content.encode())?
+        };
+        Ok(v1::SetRoomGroupResponse { commit: cx.commit(proposal).await? })
+    }
+}
+
 /// Sets the caller's notification level for a room. This creates no entry, so the response names none.
 impl Serve for v1::SetRoomNotifyRequest {
     async fn serve(self, cx: &Cx<'_>) -> Result<Self::Response, Fault> {

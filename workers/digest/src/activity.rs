@@ -1,5 +1,5 @@
 //! Follows the audit log to learn when each user was last active. A user who writes is not away, even if they mark
-//! nothing as read. This module also picks up requests for password resets.
+//! nothing as read. This module also picks up requests for e-mailed links.
 
 use std::collections::HashMap;
 use std::sync::{Arc, Mutex, PoisonError};
@@ -11,7 +11,7 @@ use hansard_record::{Record, RecordError, Worker};
 use hansard_runtime::Clock;
 use tokio::sync::{OnceCell, mpsc};
 
-use crate::resets::{MAX_RESET_AGE_US, reset_requested_for};
+use crate::links::{MAX_RESET_AGE_US, link_requested_for};
 
 /// The maximum number of users that one part tracks.
 const MAX_TRACKED_USERS: usize = 500_000;
@@ -24,8 +24,8 @@ pub(crate) struct ActivityTracker {
     part: Part,
     record: Record,
     clock: Arc<dyn Clock>,
-    /// Receives the users for whom a password reset was requested.
-    resets: mpsc::Sender<PersonId>,
+    /// Receives the users for whom a link was requested.
+    links: mpsc::Sender<PersonId>,
     last_us: Mutex<HashMap<PersonId, i64>>,
     /// The shards that existed when the worker started.
     initial_shards: OnceCell<Vec<ShardId>>,
@@ -37,14 +37,14 @@ impl ActivityTracker {
         part: Part,
         record: Record,
         clock: Arc<dyn Clock>,
-        resets: mpsc::Sender<PersonId>,
+        links: mpsc::Sender<PersonId>,
     ) -> Self {
         Self {
             name: part.worker_name(name),
             part,
             record,
             clock,
-            resets,
+            links,
             last_us: Mutex::default(),
             initial_shards: OnceCell::new(),
         }
@@ -76,9 +76,9 @@ impl Worker for ActivityTracker {
         if shard == ShardId::META {
             let since_us = self.clock.now_us() - MAX_RESET_AGE_US;
             let fresh = entries.iter().filter(|entry| entry.header.time_us > since_us);
-            for person in fresh.filter_map(reset_requested_for).filter(|person| self.part.has_person(*person)) {
-                // If the queue is full, the request is dropped here, but a second operator can still approve it.
-                let _ = self.resets.try_send(person);
+            for person in fresh.filter_map(link_requested_for).filter(|person| self.part.has_person(*person)) {
+                // If the queue is full, an invitation is listed later, and a second operator can approve a reset.
+                let _ = self.links.try_send(person);
             }
             return Ok(());
         }

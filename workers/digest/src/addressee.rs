@@ -19,6 +19,8 @@ pub(crate) struct Addressee {
     pub(crate) last_digest_us: i64,
     /// The revision of the stored `last_digest_us`, for updating it with compare-and-set.
     pub(crate) revision: u64,
+    /// The URL of the web client for an external user, or empty.
+    pub(crate) url: String,
 }
 
 impl Addressee {
@@ -33,7 +35,13 @@ impl Addressee {
             since_us: response.since_us,
             last_digest_us: response.told_us,
             revision: response.revision,
+            url: response.url,
         })
+    }
+
+    /// Returns the URL at which the user reaches the web client, without a trailing slash.
+    pub(crate) fn url_or<'a>(&'a self, default: &'a str) -> &'a str {
+        if self.url.is_empty() { default.trim_end_matches('/') } else { &self.url }
     }
 }
 

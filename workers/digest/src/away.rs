@@ -65,6 +65,7 @@ mod tests {
 
     fn ann() -> Addressee {
         Addressee {
+            url: String::new(),
             person: PersonId::from_bytes([1; 16]),
             name: "Ann".to_owned(),
             email: "ann@example.com".to_owned(),

@@ -75,14 +75,24 @@ pub(crate) fn compose(from: &Mailbox, recipient: &Addressee, unread: &UnreadSumm
 }
 
 /// Composes the e-mail with a password reset link. Returns `None` if the recipient's address is invalid.
-pub(crate) fn compose_reset(from: &Mailbox, recipient: &Addressee, link: &str) -> Option<Message> {
+pub(crate) fn compose_reset(
+    from: &Mailbox,
+    recipient: &Addressee,
+    is_own_request: bool,
+    link: &str,
+) -> Option<Message> {
     let language = Language::from_locale(&recipient.language);
-    with_link(
-        from,
-        recipient,
-        [language.reset_label(), language.reset_intro(), language.reset_label(), language.reset_footer()],
-        link,
-    )
+    let (label, [intro, footer]) = match is_own_request {
+        true => (language.reset_label(), language.own_reset()),
+        false => (language.reset_label(), [language.reset_intro(), language.reset_footer()]),
+    };
+    with_link(from, recipient, [label, intro, label, footer], link)
+}
+
+/// Composes an invitation. Returns `None` if the recipient's address is invalid.
+pub(crate) fn compose_invitation(from: &Mailbox, recipient: &Addressee, inviter: &str, link: &str) -> Option<Message> {
+    let texts = Language::from_locale(&recipient.language).invitation(&single_line(inviter));
+    with_link(from, recipient, texts.each_ref().map(String::as_str), link)
 }
 
 /// Composes a reminder about `count` saved messages. Returns `None` if the recipient's address is invalid.
@@ -176,6 +186,7 @@ mod tests {
 
     fn render(name: &str, room: &str, language: &str) -> (String, String, String) {
         let recipient = Addressee {
+            url: String::new(),
             person: PersonId::from_bytes([1; 16]),
             name: name.to_owned(),
             email: "ann@example.com".to_owned(),
@@ -213,6 +224,7 @@ mod tests {
     #[test]
     fn reset_link_is_sent_only_to_the_user() {
         let recipient = Addressee {
+            url: String::new(),
             person: PersonId::from_bytes([1; 16]),
             name: "Ann\r\nBcc: all@example.com".to_owned(),
             email: "ann@example.com".to_owned(),
@@ -224,11 +236,13 @@ mod tests {
             revision: 0,
         };
         let from = "chat@example.com".parse().unwrap();
-        let email = compose_reset(&from, &recipient, "https://x/join#hansard_s").unwrap();
+        let email = compose_reset(&from, &recipient, false, "https://x/join#hansard_s").unwrap();
         assert_eq!(email.envelope().to().len(), 1);
         let raw = String::from_utf8(email.formatted()).unwrap();
         assert!(raw.contains("https://x/join#hansard_s") && raw.contains("If you did not ask"), "{raw}");
-        assert!(compose_reset(&from, &Addressee { email: "none".to_owned(), ..recipient }, "https://x").is_none());
+        assert!(
+            compose_reset(&from, &Addressee { email: "none".to_owned(), ..recipient }, false, "https://x").is_none()
+        );
     }
 
     #[test]

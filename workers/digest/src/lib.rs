@@ -11,9 +11,9 @@ mod addressee;
 mod away;
 mod config;
 mod email;
+mod links;
 mod mailer;
 mod reminders;
-mod resets;
 mod rounds;
 mod translations;
 

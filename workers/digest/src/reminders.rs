@@ -76,7 +76,7 @@ impl Digest {
         let since_us = self.clock.now_us() - STALE_US;
         let count =
             claims.iter().flat_map(|(_, claimed)| claimed).filter(|reminder| reminder.remind_us > since_us).count();
-        let link = format!("{}/saved", self.config.link.trim_end_matches('/'));
+        let link = format!("{}/saved", recipient.url_or(&self.config.link));
         if let Some(email) =
             compose_reminder(&self.from, recipient, count, &link).filter(|_| count > 0 && !recipient.preferences.off)
         {

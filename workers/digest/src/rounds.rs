@@ -31,8 +31,8 @@ const MAX_ATTEMPTS: u32 = 8;
 /// The delay between attempts. Servers that use greylisting accept an unknown sender after a few minutes.
 const RETRY_DELAY_US: i64 = 10 * 60 * 1_000_000;
 
-/// The capacity of the password reset queue, which is more than operators can request in a short time.
-const RESET_QUEUE_LEN: usize = 1_000;
+/// The capacity of the queue of requested links.
+const LINK_QUEUE_LEN: usize = 1_000;
 
 #[derive(Clone, Debug, Default)]
 pub struct Counters {
@@ -62,15 +62,15 @@ impl Counters {
     }
 }
 
-/// The worker that sends digests, reminders and password reset links.
+/// The worker that sends digests, reminders, invitations and password reset links.
 pub struct Digest {
     pub(crate) config: DigestConfig,
     pub(crate) from: Mailbox,
     pub(crate) mailer: Mailer,
     pub(crate) record: Record,
     activity: Arc<ActivityTracker>,
-    /// The users for whom a password reset was requested.
-    pub(crate) resets: Mutex<mpsc::Receiver<PersonId>>,
+    /// The users for whom a link was requested.
+    pub(crate) links: Mutex<mpsc::Receiver<PersonId>>,
     pub(crate) clock: Arc<dyn Clock>,
     pub(crate) counters: Counters,
 }
@@ -97,11 +97,11 @@ impl Digest {
         config.check()?;
         let from = config.sender()?;
         let mailer = Mailer::new(&config, from.email.domain())?;
-        let (reset_sender, resets) = mpsc::channel(RESET_QUEUE_LEN);
+        let (link_sender, links) = mpsc::channel(LINK_QUEUE_LEN);
         let activity =
-            Arc::new(ActivityTracker::new(&config.name, config.part, record.clone(), clock.clone(), reset_sender));
+            Arc::new(ActivityTracker::new(&config.name, config.part, record.clone(), clock.clone(), link_sender));
         counters.set_part(config.part);
-        Ok(Self { config, from, mailer, record, activity, resets: Mutex::new(resets), clock, counters })
+        Ok(Self { config, from, mailer, record, activity, links: Mutex::new(links), clock, counters })
     }
 
     /// Sends e-mails until an error occurs. The future can be dropped at any time.
@@ -118,7 +118,7 @@ impl Digest {
             }
             never = self.rounds() => match never {},
             never = self.reminders() => match never {},
-            never = self.resets() => match never {},
+            never = self.links() => match never {},
             never = self.record.forget_former_parts(&self.config.name, self.config.part) => match never {},
         }
     }
@@ -201,7 +201,7 @@ impl Digest {
         }
         self.name_peers(&mut unread).await?;
         plan.next_check_us = now_us + RETRY_DELAY_US;
-        let Some(email) = compose(&self.from, recipient, &unread, &self.config.link) else {
+        let Some(email) = compose(&self.from, recipient, &unread, recipient.url_or(&self.config.link)) else {
             tracing::info!(person = %recipient.person, "skipping digest: invalid e-mail address");
             return Ok(());
         };

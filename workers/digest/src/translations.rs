@@ -81,6 +81,40 @@ impl Language {
         }
     }
 
+    /// Returns the introduction and the footer of a reset that a guest requested.
+    pub(crate) fn own_reset(self) -> [&'static str; 2] {
+        match self {
+            Self::English => [
+                "A password reset was requested for your account. This link is valid for one day:",
+                "If you did not ask for this, ignore this e-mail. Your password stays the same.",
+            ],
+            Self::German => [
+                "für Ihr Konto wurde das Zurücksetzen des Passworts angefordert. Dieser Link ist einen Tag gültig:",
+                "Wenn Sie dies nicht angefordert haben, ignorieren Sie diese E-Mail. Ihr Passwort bleibt gleich.",
+            ],
+        }
+    }
+
+    /// Returns the subject, the introduction, the link's label and the footer of an invitation.
+    pub(crate) fn invitation(self, inviter: &str) -> [String; 4] {
+        match self {
+            Self::English => [
+                format!("{inviter} has invited you to chat"),
+                format!("{inviter} has invited you to their company's chat. This link is valid for seven days:"),
+                "Accept the invitation".to_owned(),
+                "The link is only for you, so do not forward it. If you do not know the sender, ignore this e-mail."
+                    .to_owned(),
+            ],
+            Self::German => [
+                format!("{inviter} hat Sie zum Chat eingeladen"),
+                format!("{inviter} hat Sie zum Chat des Unternehmens eingeladen. Dieser Link ist sieben Tage gültig:"),
+                "Einladung annehmen".to_owned(),
+                "Der Link ist nur für Sie bestimmt. Wenn Sie den Absender nicht kennen, ignorieren Sie diese E-Mail."
+                    .to_owned(),
+            ],
+        }
+    }
+
     pub(crate) fn reset_label(self) -> &'static str {
         if self == Self::German { "Passwort zurücksetzen" } else { "Reset your password" }
     }

@@ -7,7 +7,7 @@ use hansard_domain::{Content, Kind, PersonId, RoomId, content};
 use tantivy::TantivyDocument;
 use tantivy::schema::{BytesOptions, Field, IndexRecordOption, NumericOptions, Schema, TextFieldIndexing, TextOptions};
 
-use crate::tokenizer::have_same_words;
+use crate::tokenizer::{have_same_words, plain_spelling};
 
 pub(crate) const TOKENIZER: &str = "hansard";
 
@@ -203,7 +203,7 @@ impl TextVersion {
 /// Indexes a text as typed, and each other form that has different words.
 fn add_forms(document: &mut TantivyDocument, field: Field, text: &str) {
     document.add_text(field, text);
-    for form in forms(text).skip(1).filter(|form| !have_same_words(text, form)) {
+    for form in forms(text).skip(1).chain([plain_spelling(text)]).filter(|form| !have_same_words(text, form)) {
         document.add_text(field, &*form);
     }
 }

@@ -1,6 +1,7 @@
 //! Splits texts into search terms: words, regardless of case and accents; pairs of letters in scripts that have no
 //! spaces between words; and single symbols such as emoji.
 
+use std::borrow::Cow;
 use std::ops::Range;
 
 use tantivy::tokenizer::{Token, TokenStream, Tokenizer};
@@ -8,7 +9,7 @@ use unicode_normalization::UnicodeNormalization;
 use unicode_normalization::char::is_combining_mark;
 
 /// The version of the tokenizer's rules. An index that was built with another version is rebuilt.
-pub(crate) const VERSION: u32 = 3;
+pub(crate) const VERSION: u32 = 4;
 
 /// The number of letters of a word that are indexed, which fits the longest hashes that users paste. A longer word is
 /// matched by this prefix.
@@ -103,6 +104,9 @@ impl<'a> WordIter<'a> {
             }
             letters += 1;
         }
+        let suffix = symbol_suffix(&self.text[..self.at], &self.text[self.at..]);
+        word.push_str(suffix);
+        self.at += suffix.len();
         self.at
     }
 
@@ -117,6 +121,35 @@ impl<'a> WordIter<'a> {
         };
         Some((class(base), self.at..end))
     }
+}
+
+/// Returns the symbols at the start of `rest` that belong to the word at the end of `before`, as in `C++` and `C#`.
+fn symbol_suffix(before: &str, rest: &str) -> &'static str {
+    match rest.as_bytes() {
+        _ if !before.ends_with(|c: char| c.is_ascii_alphabetic()) => "",
+        [b'+', b'+', ..] => "++",
+        [b'#', ..] if !rest[1..].starts_with(char::is_alphanumeric) => "#",
+        _ => "",
+    }
+}
+
+/// Returns the text as users type it without special characters: with umlauts spelt out, and without the symbols that
+/// end a word. It is indexed too, so that `Mueller` finds "Müller", and `C` finds "C++".
+pub(crate) fn plain_spelling(text: &str) -> Cow<'_, str> {
+    if text.is_ascii() && !text.contains(['+', '#']) {
+        return Cow::Borrowed(text);
+    }
+    let mut plain = String::with_capacity(text.len());
+    for c in text.nfc() {
+        match c {
+            'ä' | 'Ä' => plain.push_str("ae"),
+            'ö' | 'Ö' => plain.push_str("oe"),
+            'ü' | 'Ü' => plain.push_str("ue"),
+            '+' | '#' => plain.push(' '),
+            c => plain.push(c),
+        }
+    }
+    Cow::Owned(plain)
 }
 
 fn class(c: char) -> Class {
@@ -246,12 +279,16 @@ pub(crate) fn have_same_words(left: &str, right: &str) -> bool {
 pub(crate) fn match_ranges(text: &str, phrases: &[Vec<Part>]) -> Vec<Range<usize>> {
     let (mut words, mut word, mut all) = (WordIter::of(text), String::new(), Vec::new());
     while let Some((_, bytes)) = words.next(&mut word) {
-        all.push((word.clone(), bytes));
+        let mut plain = String::new();
+        WordIter::of(&plain_spelling(&text[bytes.clone()])).next(&mut plain);
+        all.push(([word.clone(), plain], bytes));
     }
     let mut found: Vec<Range<usize>> = Vec::new();
     for parts in phrases.iter().filter(|parts| !parts.is_empty()) {
         for at in 0..all.len() {
-            let matches = |part: &Part| all.get(at + part.offset).is_some_and(|(word, _)| part.matches(word));
+            let matches = |part: &Part| {
+                all.get(at + part.offset).is_some_and(|(words, _)| words.iter().any(|word| part.matches(word)))
+            };
             if parts.iter().all(matches) {
                 let last = at + parts[parts.len() - 1].offset;
                 found.push(all[at].1.start..all[last].1.end);

@@ -7,7 +7,8 @@ use hansard_domain::meta::compliance::policy::{ContentAction, ContentRule, Revie
 use serde::Deserialize;
 use toml::Spanned;
 
-use super::text::{Draft, Name, TextError, list, quoted};
+use super::format::{list, quoted};
+use super::text::{Draft, Name, TextError};
 
 /// A `[[content]]` section. If `between` or `and` is omitted, that side of the rule matches all users.
 #[derive(Debug, Deserialize)]

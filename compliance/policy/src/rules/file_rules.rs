@@ -5,7 +5,8 @@ use std::fmt::Write;
 use hansard_domain::meta::compliance::policy::{FileRule, Segments, is_type_pattern};
 use serde::Deserialize;
 
-use super::text::{Draft, Name, TextError, list, quoted};
+use super::format::{list, quoted};
+use super::text::{Draft, Name, TextError};
 
 const MB: u64 = 1_000_000;
 

@@ -7,7 +7,8 @@ use hansard_domain::{Host, Network, UrlError};
 use serde::Deserialize;
 use toml::Spanned;
 
-use super::text::{Draft, Name, TextError, list, quoted};
+use super::format::{list, quoted};
+use super::text::{Draft, Name, TextError};
 
 const INVALID_HOST: &str = "expected a host such as ci.example.com, *.example.com, 192.0.2.1 or [2001:db8::1], without \
                             a scheme, port or path; set the port with `port`";

@@ -3,12 +3,14 @@
 mod content_rules;
 mod evictions;
 mod file_rules;
+mod format;
 mod hook_targets;
 mod outbound;
 mod screen;
 mod text;
 
 pub use evictions::{RoomMember, can_discover_public_room, members_to_evict};
+pub use format::write;
 pub use outbound::{Outbound, hook_target};
 pub use screen::{Screen, ScreenMatch};
-pub use text::{Draft, TextError, write};
+pub use text::{Draft, TextError};

@@ -1,21 +1,23 @@
 //! The policy as a TOML file, which refers to groups, users and segments by name.
 
 use std::collections::BTreeMap;
-use std::fmt::Write;
+use std::num::NonZeroU16;
 
 use hansard_domain::limits::MAX_SEGMENTS;
-use hansard_domain::meta::compliance::policy::{
-    Effect, Policy, PolicySpec, Rule, SecondFactor, Segment, Segments, Zone,
-};
+use hansard_domain::meta::compliance::policy::{Effect, GuestRules, Policy, PolicySpec, Rule, Segment, Segments, Zone};
 use hansard_domain::{GroupId, PersonId, RoomId, stored_text};
 use serde::Deserialize;
 use toml::Spanned;
 
-use super::content_rules::{self, Reviews, Texts};
+use super::content_rules::{Reviews, Texts};
+use super::format::quoted;
 use super::{file_rules, hook_targets};
 
 /// The name that matches all users, in any zone.
-const EVERYBODY: &str = "everybody";
+pub(super) const EVERYBODY: &str = "everybody";
+
+/// How long a guest's account can last, unless the policy says otherwise.
+const DEFAULT_GUEST_DAYS: u16 = 90;
 
 pub(super) type Name = Spanned<String>;
 
@@ -31,6 +33,7 @@ struct File {
     require_second_factor: Vec<Name>,
     #[serde(default)]
     approval: Approval,
+    guests: Option<Guests>,
     #[serde(default)]
     segments: BTreeMap<String, Members>,
     #[serde(default)]
@@ -58,6 +61,15 @@ struct Approval {
     by: Vec<Name>,
     #[serde(default)]
     days: u32,
+}
+
+#[derive(Debug, Deserialize)]
+#[serde(deny_unknown_fields)]
+struct Guests {
+    #[serde(default)]
+    invited_by: Vec<Name>,
+    max_days: Option<NonZeroU16>,
+    url: Option<Name>,
 }
 
 #[derive(Debug, Deserialize)]
@@ -128,6 +140,7 @@ impl Draft {
             sync_drafts,
             require_second_factor,
             approval,
+            guests,
             segments,
             wall,
             contacts,
@@ -186,6 +199,7 @@ impl Draft {
                 _ => return Err(at(&self.text, name.span().start, "expected `operators`, `guests` or `everybody`")),
             }
         }
+        chapters.guests = guests.as_ref().map(|guests| self.guest_rules(guests)).transpose()?.unwrap_or_default();
         chapters.approvers = self.side(&approval.by)?;
         let room = |text: &str| text.parse::<RoomId>().ok();
         chapters.common_rooms =
@@ -193,6 +207,41 @@ impl Draft {
         // Validate the activated form, which can be longer, so that it also fits within the size limit.
         chapters.contacts_in_rooms = true;
         Policy::new(chapters).map(|policy| policy.as_written()).map_err(|error| at(&self.text, 0, &error.to_string()))
+    }
+
+    fn guest_rules(&self, guests: &Guests) -> Result<GuestRules, TextError> {
+        let url = guests.url.as_ref().map_or("", |url| url.get_ref().trim_end_matches('/'));
+        if let Some(name) = guests.url.as_ref().filter(|_| !url.is_empty() && !GuestRules::is_valid_url(url)) {
+            return Err(
+                self.invalid_name(name, "expected the URL of the DMZ routers, such as https://partners.example.com")
+            );
+        }
+        let max_days = guests.max_days.map_or(DEFAULT_GUEST_DAYS, NonZeroU16::get);
+        Ok(GuestRules { invited_by: self.side(&guests.invited_by)?, max_days, url: url.to_owned() })
+    }
+
+    /// Returns the file with the present names of its groups and users, so that it still resolves to `policy`. `group`
+    /// and `person` return the names that an id has now, the preferred one first.
+    pub fn with_current_names(
+        &self,
+        policy: &Policy,
+        group: impl Fn(GroupId) -> Vec<String>,
+        person: impl Fn(PersonId) -> Vec<String>,
+    ) -> String {
+        let mut names = Vec::new();
+        for (members, segment) in self.file.segments.values().zip(&policy.spec().segments) {
+            names.extend(members.groups.iter().zip(segment.groups.iter().map(|id| group(*id))));
+            names.extend(members.people.iter().zip(segment.people.iter().map(|id| person(*id))));
+        }
+        names.sort_by_key(|(written, _)| std::cmp::Reverse(written.span().start));
+        let mut text = self.text.clone();
+        for (written, current) in names {
+            let is_current = current.iter().any(|name| name.to_lowercase() == written.get_ref().to_lowercase());
+            if let Some(name) = current.first().filter(|_| !is_current) {
+                text.replace_range(written.span(), &quoted(name));
+            }
+        }
+        text
     }
 
     fn resolve_all<T>(
@@ -252,94 +301,13 @@ fn at(text: &str, start: usize, why: &str) -> TextError {
     TextError { line: line + 1, key: key.trim().trim_matches(['[', ']']).to_owned(), why: why.trim().to_owned() }
 }
 
-/// Formats a policy as a file that [`Draft::read`] accepts. `group` and `person` return the current name for an id.
-pub fn write(policy: &Policy, group: impl Fn(GroupId) -> String, person: impl Fn(PersonId) -> String) -> String {
-    let PolicySpec { segments, rules, approvers, contact_days, common_rooms, files, content, shares, .. } =
-        policy.spec();
-    let names = |side: Segments| {
-        let zones: Vec<&str> = side.zones().map(Zone::name).collect();
-        let zones = if zones.len() == Zone::ALL.len() { vec![EVERYBODY] } else { zones };
-        let named = side.named().map(|segment| segments[segment].name.as_str());
-        list(zones.into_iter().chain(named))
-    };
-    let mut out = String::new();
-    let mut line = |text: std::fmt::Arguments<'_>| writeln!(out, "{text}").expect("writing to a string cannot fail");
-    if !common_rooms.is_empty() {
-        line(format_args!("common_rooms = {}", list(common_rooms.iter().map(ToString::to_string))));
-    }
-    let SecondFactor { operators, guests, everybody } = policy.spec().second_factor;
-    if operators || guests || everybody {
-        let all = [(operators, "operators"), (guests, "guests"), (everybody, EVERYBODY)];
-        let required = all.into_iter().filter(|(is_required, _)| *is_required).map(|(_, name)| name.to_owned());
-        line(format_args!("require_second_factor = {}", list(required)));
-    }
-    if policy.spec().forbids_drafts {
-        line(format_args!("sync_drafts = false"));
-    }
-    line(format_args!("[approval]\nby = {}\ndays = {contact_days}", names(*approvers)));
-    for segment in segments {
-        line(format_args!("\n[segments.{}]", quoted(&segment.name)));
-        line(format_args!("groups = {}", list(segment.groups.iter().map(|id| group(*id)))));
-        line(format_args!("people = {}", list(segment.people.iter().map(|id| person(*id)))));
-    }
-    for Rule { name, effect, between: [one, other], note } in rules {
-        let effect = match effect {
-            Effect::Barrier => "wall",
-            Effect::Contacts => "contacts",
-            Effect::Open => "open",
-        };
-        line(format_args!(
-            "\n[[{effect}]]\nname = {}\nbetween = {}\nand = {}",
-            quoted(name),
-            names(*one),
-            names(*other)
-        ));
-        if !note.is_empty() {
-            line(format_args!("note = {}", quoted(note)));
-        }
-    }
-    for rule in content {
-        line(format_args!("{}", content_rules::rule(rule, names)));
-    }
-    for share in shares {
-        line(format_args!("{}", content_rules::share(share, names)));
-    }
-    for target in &policy.spec().hook_targets {
-        line(format_args!("{}", hook_targets::section("webhook_targets", target)));
-    }
-    for host in &policy.spec().preview_hosts {
-        line(format_args!("{}", hook_targets::section("link_preview_hosts", host)));
-    }
-    file_rules::write(files, names, &mut out);
-    out
-}
-
-pub(super) fn list(items: impl Iterator<Item = impl AsRef<str>>) -> String {
-    format!("[{}]", items.map(|item| quoted(item.as_ref())).collect::<Vec<_>>().join(", "))
-}
-
-/// Formats a TOML string literal.
-pub(super) fn quoted(text: &str) -> String {
-    let mut out = String::from("\"");
-    for letter in text.chars() {
-        match letter {
-            '"' | '\\' => out.extend(['\\', letter]),
-            _ if letter.is_control() => {
-                write!(out, "\\u{:04x}", u32::from(letter)).expect("writing to a string cannot fail")
-            }
-            _ => out.push(letter),
-        }
-    }
-    out.push('"');
-    out
-}
-
 #[cfg(test)]
 mod tests {
     use hansard_domain::Meeting;
     use hansard_domain::meta::compliance::policy::{ContentAction, ReviewShare};
 
     use super::*;
+    use crate::rules::write;
 
     const TEXT: &str = r#"
 # Research keeps to itself.

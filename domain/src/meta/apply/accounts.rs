@@ -2,17 +2,18 @@
 
 use crate::base::kind::Kind;
 use crate::base::refusal::Refusal;
-use crate::level::{ACCOUNTS, OPERATOR_AUDIT, SOCIAL};
+use crate::level::{ACCOUNTS, GUESTS, OPERATOR_AUDIT, SOCIAL};
 use crate::limits::MAX_SOCIAL_CHANGES_A_DAY;
 use crate::meta::command::MetaCommand;
 use crate::meta::command::account::AccountAction;
+use crate::meta::command::invitation::InvitationAction;
 use crate::meta::command::social::{SocialAction, is_handle};
 use crate::meta::compliance;
 use crate::meta::compliance::{approvals, imports, profile_erasure};
 use crate::meta::context::{Checked, Cx};
 use crate::meta::identity::social::usage::usage;
 use crate::meta::identity::social::{avatars, emoji};
-use crate::meta::identity::{accounts, credentials, groups, push, reset_email, social};
+use crate::meta::identity::{accounts, credentials, groups, invited, links, push, reset_email, social};
 use crate::meta::model::attributes::Attribute;
 use crate::meta::model::encoding::encode;
 use crate::meta::model::social::Usage;
@@ -35,6 +36,11 @@ pub(super) fn apply(
     }
     let cx = &mut Cx::new(stage, view, command, time_us);
     match action {
+        AccountAction::MakeAccount { person, issuer, subject, attributes }
+            if attributes.mentions(Attribute::InvitedBy) =>
+        {
+            invited::create(cx, *person, (issuer, subject), attributes)
+        }
         AccountAction::MakeAccount { person, issuer, subject, attributes } => {
             accounts::make(cx, *person, issuer, subject, attributes)
         }
@@ -58,7 +64,10 @@ pub(super) fn apply(
         AccountAction::EndCredential(id) => credentials::end(cx, *id),
         AccountAction::UseCredential(id) => credentials::record_use(cx, *id),
         AccountAction::AcceptInvitation { invitation, person, attributes, data } => {
-            credentials::accept(cx, *invitation, *person, attributes, data)
+            match links::find(cx, *invitation)? {
+                Some(link) => links::accept(cx, &link, attributes, data),
+                None => credentials::accept(cx, *invitation, *person, attributes, data),
+            }
         }
         AccountAction::MakeGroup { group, attributes } => groups::make(cx, *group, attributes),
         AccountAction::ChangeGroup { group, revision, changes } => groups::change(cx, *group, *revision, changes),
@@ -72,6 +81,12 @@ pub(super) fn apply(
         AccountAction::Social(action) => apply_social(cx, action),
         AccountAction::Push(action) => push::apply(cx, action),
         AccountAction::Import(action) => imports::apply(cx, action),
+        AccountAction::Invitation(_) if cx.level < GUESTS => Ok(Err(Refusal::LevelTooLow)),
+        AccountAction::Invitation(InvitationAction::RequestLink { person }) => links::request(cx, *person),
+        AccountAction::Invitation(InvitationAction::CreateLink { person, hash }) => links::create(cx, *person, &hash.0),
+        AccountAction::Invitation(InvitationAction::SetGuestEnd { person, ends_us }) => {
+            invited::set_end(cx, *person, *ends_us)
+        }
     }
 }
 

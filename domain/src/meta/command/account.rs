@@ -6,13 +6,14 @@ use bytes::Bytes;
 
 use super::audit::AuditAction;
 use super::import::ImportAction;
+use super::invitation::InvitationAction;
 use super::push::PushAction;
 use super::social::SocialAction;
 use crate::base::ids::{CredentialId, GroupId, PersonId};
 use crate::base::kind::Kind;
 use crate::base::wire::{CodecError, Reader, Write};
 use crate::level::{
-    ACCOUNT_EXPIRY, ACCOUNTS, GOVERNED_CONTENT, IMPORTS, LIMITED_SCOPES, LOST_SHARDS, MIN_RETENTION, OFFICES,
+    ACCOUNT_EXPIRY, ACCOUNTS, GOVERNED_CONTENT, GUESTS, IMPORTS, LIMITED_SCOPES, LOST_SHARDS, MIN_RETENTION, OFFICES,
     REVERSIBLE_LAYOUT, SECOND_FACTOR, SOCIAL, STATUSES, STRICT_OFFICES, TRUSTED_TIME, TWO_PERSON_RULE, UPLOAD_SECRET,
     WITHDRAWN_ACCESS,
 };
@@ -117,6 +118,8 @@ pub enum AccountAction {
     Push(PushAction),
     /// An action on an import. Requires feature level 4.
     Import(ImportAction),
+    /// An action on an invited account or a sponsored guest. Requires feature level 5.
+    Invitation(InvitationAction),
 }
 
 impl AccountAction {
@@ -143,6 +146,7 @@ impl AccountAction {
             Self::Social(action) => action.kind(),
             Self::Push(action) => action.kind(),
             Self::Import(action) => action.kind(),
+            Self::Invitation(action) => action.kind(),
         }
     }
 
@@ -165,6 +169,7 @@ impl AccountAction {
             Self::Social(action) => action.person(),
             Self::Push(action) => action.person(),
             Self::Import(action) => action.person(),
+            Self::Invitation(action) => Some(action.person()),
             _ => None,
         }
     }
@@ -173,6 +178,8 @@ impl AccountAction {
     pub fn min_level(&self) -> u64 {
         match self {
             Self::ChangeAccount { changes, .. } if changes.mentions(Attribute::PostOnly) => WITHDRAWN_ACCESS,
+            Self::MakeAccount { attributes, .. } if attributes.mentions(Attribute::InvitedBy) => GUESTS,
+            Self::Invitation(_) => GUESTS,
             Self::MakeCredential { kind: CredentialKind::Totp, .. } => SECOND_FACTOR,
             Self::MakeCredential { kind: CredentialKind::UploadSecret, .. } => UPLOAD_SECRET,
             Self::ChangeAccount { changes, .. } if changes.mentions(Attribute::Status) => STATUSES,
@@ -234,6 +241,7 @@ impl AccountAction {
             | Self::EndCredential(_)
             | Self::AcceptInvitation { .. }
             | Self::RequestApproval(ApprovalAction::LockOut(_))
+            | Self::Invitation(InvitationAction::SetGuestEnd { .. })
             | Self::Approve(_)
             | Self::Audit(AuditAction::PublishNotice { .. }) => true,
             _ => false,
@@ -324,6 +332,7 @@ impl AccountAction {
             Self::Social(action) => action.encode_to(&mut out),
             Self::Push(action) => action.encode_to(&mut out),
             Self::Import(action) => action.encode_to(&mut out),
+            Self::Invitation(action) => action.encode_to(&mut out),
         }
         out.into()
     }
@@ -383,6 +392,7 @@ impl AccountAction {
             kind if SocialAction::makes(kind) => Self::Social(SocialAction::read(kind, r)?),
             kind if PushAction::makes(kind) => Self::Push(PushAction::read(kind, r)?),
             kind if ImportAction::makes(kind) => Self::Import(ImportAction::read(kind, r)?),
+            kind if InvitationAction::makes(kind) => Self::Invitation(InvitationAction::read(kind, r)?),
             _ => return Err(r.malformed()),
         })
     }

@@ -6,6 +6,7 @@ use super::account::AccountAction;
 use super::audit::AuditAction;
 use super::failover::FailoverAction;
 use super::import::ImportAction;
+use super::invitation::InvitationAction;
 use super::policy::PolicyAction;
 use super::push::PushAction;
 use super::shards::ShardAction;
@@ -94,6 +95,10 @@ const fn of_account(action: &AccountAction) -> Approval {
         | AccountAction::EndGroup(_)
         | AccountAction::Approve(_)
         | AccountAction::Reject(_)
+        // These links lead only to accounts that were never used, or go only to the user's own address.
+        | AccountAction::Invitation(
+            InvitationAction::RequestLink { .. } | InvitationAction::CreateLink { .. } | InvitationAction::SetGuestEnd { .. },
+        )
         | AccountAction::Import(ImportAction::End { .. } | ImportAction::AddUser { .. })
         | AccountAction::Social(
             SocialAction::SetAvatar { .. }

@@ -7,6 +7,7 @@ pub(super) mod approval;
 pub(super) mod audit;
 pub(super) mod failover;
 pub(super) mod import;
+pub(super) mod invitation;
 pub(super) mod policy;
 pub(super) mod push;
 pub(super) mod shards;
@@ -199,6 +200,7 @@ impl MetaAction {
         match self {
             Self::Account(action) => action.min_level(),
             Self::Policy(PolicyAction::Propose(policy)) => policy.min_level(),
+            Self::Policy(action) if action.is_about_room_request() => crate::level::GUESTS,
             Self::Policy(_) | Self::Throttle(_) => ACCOUNTS,
             Self::SetReplicas { .. } => OFFICES,
             Self::Failover(_) => OFFICES,

@@ -7,6 +7,17 @@ use crate::base::kind::Kind;
 use crate::base::wire::{CodecError, Reader, Write};
 use crate::limits::{MAX_POLICY_BYTES, MAX_REASON_BYTES, MAX_SUBJECT_BYTES};
 use crate::meta::model::policy::Policy;
+use crate::model::field::{Field, coded};
+
+coded! {
+    /// The access to a room that is requested or approved.
+    #[derive(Copy)]
+    struct RoomAccess {
+        room: RoomId,
+        /// Whether it includes the room's earlier messages.
+        with_history: bool,
+    }
+}
 
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub enum PolicyAction {
@@ -18,6 +29,8 @@ pub enum PolicyAction {
         /// The other user's name, as the requester typed it.
         name: String,
         reason: String,
+        /// Set if the request is to add the other user to a room. Requires feature level 5.
+        room: Option<RoomAccess>,
     },
     /// Approves a contact, which lets the two users message each other.
     AllowContact {
@@ -33,6 +46,10 @@ pub enum PolicyAction {
         room: RoomId,
         /// When the permission expires, in microseconds UTC, or 0 for never.
         until_us: i64,
+        /// The number of the request that is approved, or 0 if there is none. Requires feature level 5.
+        request: u64,
+        /// Whether the user may read earlier messages, if the room shares them. Requires feature level 5.
+        with_history: bool,
     },
     /// Rejects the contact request with this number.
     RefuseContact(u64),
@@ -69,6 +86,16 @@ impl PolicyAction {
         )
     }
 
+    /// Whether the action has the fields for rooms that feature level 5 has added.
+    pub const fn is_about_room_request(&self) -> bool {
+        matches!(
+            self,
+            Self::RequestContact { room: Some(_), .. }
+                | Self::AllowInRoom { request: 1.., .. }
+                | Self::AllowInRoom { with_history: true, .. }
+        )
+    }
+
     /// Returns the user whom the action affects.
     pub const fn person(&self) -> Option<PersonId> {
         match self {
@@ -83,20 +110,25 @@ impl PolicyAction {
         let mut out = Vec::new();
         match self {
             Self::Propose(policy) => return policy.encode().into(),
-            Self::RequestContact { person, name, reason } => {
+            Self::RequestContact { person, name, reason, room } => {
                 out.put_array(person.as_bytes());
                 out.put_blob(name.as_bytes());
                 out.put_blob(reason.as_bytes());
+                room.iter().for_each(|access| access.put(&mut out));
             }
             Self::AllowContact { pair, until_us, request } => {
                 pair.iter().for_each(|person| out.put_array(person.as_bytes()));
                 out.put_i64(*until_us);
                 out.put_varint(*request);
             }
-            Self::AllowInRoom { person, room, until_us } => {
+            Self::AllowInRoom { person, room, until_us, request, with_history } => {
                 out.put_array(person.as_bytes());
                 out.put_array(room.as_bytes());
                 out.put_i64(*until_us);
+                if self.is_about_room_request() {
+                    request.put(&mut out);
+                    with_history.put(&mut out);
+                }
             }
             Self::RefuseContact(request) => out.put_varint(*request),
             Self::EndContact(pair) => pair.iter().for_each(|person| out.put_array(person.as_bytes())),
@@ -116,12 +148,19 @@ impl PolicyAction {
                 person: person(r)?,
                 name: r.text(MAX_SUBJECT_BYTES)?.to_owned(),
                 reason: r.text(MAX_REASON_BYTES)?.to_owned(),
+                room: if r.rest().is_empty() { None } else { Some(RoomAccess::read(r)?) },
             },
             Kind::ContactAllowed => {
                 Self::AllowContact { pair: [person(r)?, person(r)?], until_us: r.i64()?, request: r.varint()? }
             }
             Kind::RoomAllowed => {
-                Self::AllowInRoom { person: person(r)?, room: RoomId::from_bytes(r.array()?), until_us: r.i64()? }
+                let (person, room, until_us) = (person(r)?, RoomId::read(r)?, r.i64()?);
+                let is_extended = !r.rest().is_empty();
+                let (request, with_history) = if is_extended { (r.varint()?, bool::read(r)?) } else { (0, false) };
+                if is_extended && request == 0 && !with_history {
+                    return Err(r.malformed());
+                }
+                Self::AllowInRoom { person, room, until_us, request, with_history }
             }
             Kind::ContactRefused => Self::RefuseContact(r.varint()?),
             Kind::ContactEnded => Self::EndContact([person(r)?, person(r)?]),

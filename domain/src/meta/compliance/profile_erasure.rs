@@ -130,6 +130,12 @@ impl ProfileEntry {
             MetaAction::Account(AccountAction::SaveNotes { .. } | AccountAction::MakeCredential { .. }) => {
                 vec![private_text(&action)?.to_owned()]
             }
+            // These names identify another user, who keeps them when the inviter's profile is erased.
+            MetaAction::Account(AccountAction::MakeAccount { attributes, .. })
+                if attributes.has(Attribute::InvitedBy) =>
+            {
+                return None;
+            }
             action => profile_items(header.actor, action).into_iter().map(|item| item.text).collect(),
         };
         (!texts.is_empty()).then_some(Self { header: *header, author: header.actor, action, texts })

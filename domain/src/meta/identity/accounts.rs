@@ -217,6 +217,7 @@ pub(in crate::meta) fn change(cx: &mut Cx<'_, '_>, person: PersonId, revision: u
     if cx.level >= TWO_PERSON_RULE && after.get(Attribute::Email) != before.attributes.get(Attribute::Email) {
         after = after.changed(&email_by(cx, person, &before.attributes)?);
     }
+    after = after.changed(&inviter_overruled(cx, &before.attributes, &after, changes));
     put(cx, person, &before, &after)?;
     withdrawal::follow_change(cx, person, &before.attributes, &after)?;
     if changes.mentions(Attribute::Claimed) && has_operator_claim(&after, cx.time_us) {
@@ -234,6 +235,24 @@ pub(in crate::meta) fn change(cx: &mut Cx<'_, '_>, person: PersonId, revision: u
         revocation::restart_sessions(cx.stage, cx.view, person);
     }
     Ok(Ok(()))
+}
+
+/// Returns the changes that end a sponsor's or an inviter's say. A sponsor must not undo what an operator or a directory
+/// has decided, and an invitation must not go to another address.
+fn inviter_overruled(cx: &Cx<'_, '_>, before: &Attributes, after: &Attributes, changes: &Attributes) -> Attributes {
+    let is_changed = |attribute| before.get(attribute) != after.get(attribute);
+    let is_locked = cx.actor != PersonId::SYSTEM && (changes.has(Attribute::Inactive) || changes.has(Attribute::Cut));
+    let mut ended = Attributes::default();
+    if is_locked || is_changed(Attribute::Zone) || is_changed(Attribute::Ends) {
+        ended.set(Attribute::Sponsor, []);
+    }
+    if is_changed(Attribute::Zone) && before.number(Attribute::Zone) == Some(Zone::Outside as i64) {
+        ended.set(Attribute::Organisation, []);
+    }
+    if is_changed(Attribute::Email) || is_changed(Attribute::Zone) {
+        ended.set(Attribute::InvitedBy, []);
+    }
+    ended
 }
 
 /// Returns the attribute change that records who set the user's e-mail address.

@@ -8,7 +8,7 @@ use super::withdrawal;
 use super::{accounts, directory_token, enrolment, invitees, push, revocation, roles};
 use crate::base::ids::{CredentialId, PersonId};
 use crate::base::refusal::Refusal;
-use crate::level::{GOVERNED_CONTENT, SECOND_FACTOR, TWO_PERSON_RULE};
+use crate::level::{GOVERNED_CONTENT, GUESTS, SECOND_FACTOR, TWO_PERSON_RULE};
 use crate::limits::{CREDENTIAL_LIFE_S, DERIVED_TOKEN_LIFE_S, INVITATION_LIFE_S, MAX_CREDENTIALS, MAX_DATA_BYTES};
 use crate::meta::context::{Checked, Cx};
 use crate::meta::model::account::{decode_owner, encode_owner};
@@ -18,7 +18,7 @@ use crate::meta::model::credential::{
 };
 use crate::meta::model::names::Unique;
 use crate::meta::rows::users::{account, credential, is_known, keyring};
-use crate::meta::rows::{approvals, clock, users};
+use crate::meta::rows::{account_index, approvals, clock, users};
 use crate::rules::rule_id::RuleId;
 use crate::stage::Stage;
 use crate::store::dyn_rows::ReadFailed;
@@ -39,6 +39,10 @@ const CREDENTIAL_ATTRIBUTES: &[Attribute] = &[
     Attribute::Ends,
     Attribute::ExternalId,
 ];
+
+/// The attributes of the links that only the cluster creates: see `links.rs`.
+const LINK_ATTRIBUTES: &[Attribute] =
+    &[Attribute::SecretHash, Attribute::ExpiresS, Attribute::Guest, Attribute::InvitedBy, Attribute::LinkRequested];
 
 /// Whether the actor may manage this user's credentials: the user, a bot's owner or, to revoke one, an operator.
 fn may_manage(cx: &Cx<'_, '_>, person: PersonId) -> Result<bool, ReadFailed> {
@@ -63,6 +67,7 @@ pub(in crate::meta) fn make(
     let expires_s = attributes.number(Attribute::ExpiresS);
     let hash = attributes.get(Attribute::SecretHash);
     let is_bearer = kind.is_bearer();
+    let is_link = cx.actor == PersonId::SYSTEM && attributes.has(Attribute::InvitedBy);
     let is_well_formed = match is_bearer {
         true => {
             let ends = expires_s.is_some_and(|at| (1..=now_s + CREDENTIAL_LIFE_S).contains(&at));
@@ -71,7 +76,7 @@ pub(in crate::meta) fn make(
         false => hash.is_empty() && !data.is_empty() && data.len() <= MAX_DATA_BYTES,
     };
     if !is_well_formed
-        || !attributes.is_valid(CREDENTIAL_ATTRIBUTES)
+        || !attributes.is_valid(if is_link { LINK_ATTRIBUTES } else { CREDENTIAL_ATTRIBUTES })
         || (kind == CredentialKind::Password && id != password_id(person))
         || (kind == CredentialKind::Totp && id != totp_id(person))
     {
@@ -94,7 +99,7 @@ pub(in crate::meta) fn make(
             return Ok(Err(Refusal::PersonInactive));
         }
     }
-    if !may_manage(cx, person)? {
+    if !is_link && !may_manage(cx, person)? {
         return Ok(Err(Refusal::NotAllowed));
     }
     if let Some(guest) = attributes.id(Attribute::Guest) {
@@ -151,7 +156,9 @@ pub(in crate::meta) fn make(
     if kind == CredentialKind::Browser && attributes.has(Attribute::Operator) {
         roles::record_operator_claim(cx, person)?;
     }
-    directory_token::record_first_sign_in(cx, person)?;
+    if !is_link {
+        directory_token::record_first_sign_in(cx, person)?;
+    }
     ring.push((id, kind, expires_s.unwrap_or(i64::MAX)));
     let row = Credential { kind, person, created_us, attributes, data: data.clone() };
     cx.stage.put(Table::Credential, id.as_bytes(), Some(row.encode()));
@@ -275,6 +282,12 @@ pub(in crate::meta) fn accept(
             if found.person != PersonId::SYSTEM && is_privileged(cx, guest, &guest_attributes)? {
                 return Ok(Err(Refusal::IsOperator));
             }
+            if guest == person
+                && cx.level >= GUESTS
+                && let Err(refusal) = add_user_name(cx, guest, attributes)?
+            {
+                return Ok(Err(refusal));
+            }
             guest
         }
         None => {
@@ -324,6 +337,22 @@ pub(in crate::meta) fn accept(
     cx.stage.put(Table::Keyring, found.person.as_bytes(), Some(encode_keyring(&ring)));
     cx.stage.put(Table::Credential, invitation.as_bytes(), None);
     if operator { roles::invited_operator(cx, found.person, guest) } else { Ok(Ok(())) }
+}
+
+/// Sets the user name of an account that has none, without which its password would be useless.
+fn add_user_name(cx: &mut Cx<'_, '_>, person: PersonId, chosen: &Attributes) -> Checked {
+    let (before, chosen) = (account(cx.stage, person)?, chosen.only(&[Attribute::UserName]));
+    if before.attributes.has(Attribute::UserName) {
+        return Ok(Ok(()));
+    }
+    if !chosen.has(Attribute::UserName) || !chosen.is_valid(&[Attribute::UserName]) {
+        return Ok(Err(Refusal::InvalidContent));
+    }
+    let after = before.attributes.changed(&chosen);
+    if let Err(refusal) = account_index::check_unique(cx.stage, person, &after)? {
+        return Ok(Err(refusal));
+    }
+    account_index::put(cx, person, &before, &after).map(Ok)
 }
 
 /// Records that the credential was used today.

@@ -43,8 +43,8 @@ pub fn first_sign_in_change() -> Attributes {
 /// messages that an impersonator could read.
 pub(super) fn record_first_sign_in(cx: &mut Cx<'_, '_>, person: PersonId) -> Result<(), ReadFailed> {
     let current = account(cx.stage, person)?;
-    if current.attributes.has(Attribute::Awaited) {
-        amend(cx, person, current, &first_sign_in_change());
+    if current.attributes.has(Attribute::Awaited) || current.attributes.has(Attribute::InvitedBy) {
+        amend(cx, person, current, &first_sign_in_change().with(Attribute::InvitedBy, []));
     }
     Ok(())
 }

@@ -45,6 +45,11 @@ pub(in crate::meta) fn of<R: Rows>(rows: &R, person: PersonId) -> Result<Vec<For
     Ok(stored(rows.get(Table::Keeping, &key(row_kind::FORMER, person.as_bytes()))?))
 }
 
+/// When a user last left a group, in microseconds UTC.
+pub fn left_group_us<R: Rows>(rows: &R, person: PersonId, group: GroupId) -> Result<Option<i64>, R::Error> {
+    Ok(of(rows, person)?.into_iter().find(|former| former.group == Some(group)).map(|former| former.until_us))
+}
+
 /// When an active user last left a group to which a rule applies, in microseconds UTC, or 0.
 pub fn last_exemption_us<R: Rows>(rows: &R) -> Result<i64, R::Error> {
     Ok(stored(rows.get(Table::Keeping, &key(row_kind::LAST_EXEMPTION, &[0; 16]))?))

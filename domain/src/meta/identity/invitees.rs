@@ -7,13 +7,18 @@ use crate::meta::model::attributes::Attribute;
 use crate::meta::model::credential::Credential;
 use crate::meta::model::encoding::{decode, encode};
 use crate::meta::rows::audit_keys::{key, row_kind};
-use crate::meta::rows::bots::linked;
+use crate::meta::rows::bots::{linked, linked_in_stage};
 use crate::store::dyn_rows::ReadFailed;
 use crate::store::rows::{Rows, Table, expect_intact};
 
 /// Returns the users whose accounts were created from this user's invitations, since feature level 5.
 pub fn invited_by<R: Rows>(rows: &R, inviter: PersonId) -> Result<Vec<PersonId>, R::Error> {
     Ok(linked(rows, row_kind::INVITED, inviter)?.into_iter().collect())
+}
+
+/// Counts the users whom a user has invited, including uncommitted changes.
+pub(super) fn count_invited(cx: &Cx<'_, '_>, inviter: PersonId) -> Result<usize, ReadFailed> {
+    Ok(linked_in_stage(cx.stage, row_kind::INVITED, inviter)?.len())
 }
 
 pub(super) fn record_inviter(cx: &mut Cx<'_, '_>, inviter: PersonId, person: PersonId) {

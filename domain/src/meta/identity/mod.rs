@@ -14,7 +14,11 @@ pub(super) mod enrolment;
 mod expiry;
 pub(super) mod former;
 pub(super) mod groups;
+pub(super) mod invited;
+#[cfg(test)]
+mod invited_tests;
 mod invitees;
+pub(super) mod links;
 #[cfg(test)]
 mod merge_and_role_tests;
 pub mod push;
@@ -31,6 +35,7 @@ mod withdrawal;
 mod withdrawal_tests;
 
 pub use super::command::account::AccountAction;
+pub use super::command::invitation::InvitationAction;
 pub use super::model::account::{Account, NotesKind};
 pub use super::model::attributes::{Attribute, Attributes};
 pub use super::model::credential::{
@@ -41,8 +46,10 @@ pub use super::rows::users::{is_operator, principal_of};
 pub use digest_settings::{DigestSettings, MAX_AFTER_HOURS};
 pub use directory_token::first_sign_in_change;
 pub use expiry::overdue_accounts;
-pub use former::is_backfill_pending;
+pub use former::{is_backfill_pending, left_group_us};
+pub use invited::sponsored_guests;
 pub use invitees::invited_by;
+pub use links::{LinkPurpose, may_request_reset, requested_link, requested_links};
 pub use read::{
     Group, SearchPage, count_users, credential, credential_by_session, credentials_of, find_group, find_groups,
     find_people, group, groups, groups_of, members_of, notes, owned_bots, person_by_external_id, person_by_user_name,

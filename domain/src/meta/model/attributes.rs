@@ -146,6 +146,15 @@ attributes! {
     Imported = 85, Form::Flag;
     /// The bot belongs to an incoming webhook, and can only post. The cluster sets this, and nothing removes it.
     PostOnly = 86, Form::Flag;
+    /// The name of a guest's organisation. It is removed if the user becomes an employee.
+    Organisation = 87, Form::Text(crate::limits::MAX_ORGANISATION_BYTES);
+    /// The user who may extend or end this guest's account.
+    Sponsor = 88, Form::Id;
+    /// On an account: its inviter, until the invitation is accepted. On a link to an existing account: the inviter, or
+    /// the system if the link resets a guest's password.
+    InvitedBy = 89, Form::Id;
+    /// When an e-mailed link was last requested, in microseconds UTC. A link has it if it was e-mailed.
+    LinkRequested = 90, Form::Number;
 }
 
 impl Attribute {

@@ -59,6 +59,11 @@ pub(crate) mod row_kind {
     pub(crate) const DEACTIVATED: u8 = 31;
     /// Keyed by inviter and user: who has accepted whose invitation.
     pub(crate) const INVITED: u8 = 32;
+    /// Keyed by user: the time of a request for an e-mailed link that has not been created yet.
+    pub(crate) const LINK_REQUEST: u8 = 33;
+    /// Keyed by time and request number: the approved requests to add a user to a room.
+    pub(crate) const ADMISSION: u8 = 34;
+    // 36 is the row of `crate::model::group_link`.
 }
 
 pub(crate) fn key(row_kind: u8, id: &[u8; 16]) -> [u8; 17] {

@@ -146,8 +146,16 @@ pub(in crate::meta) fn linked<R: Rows>(rows: &R, kind: u8, from: PersonId) -> Re
 
 /// A user's bots, including those in uncommitted changes.
 pub(in crate::meta) fn bots_of(stage: &Stage<'_>, owner: PersonId) -> Result<BTreeSet<PersonId>, ReadFailed> {
-    let (prefix, mut found) =
-        (key(row_kind::OWNED_BOT, owner.as_bytes()), linked(&stage.rows, row_kind::OWNED_BOT, owner)?);
+    linked_in_stage(stage, row_kind::OWNED_BOT, owner)
+}
+
+/// Like [`linked`], including uncommitted changes.
+pub(in crate::meta) fn linked_in_stage(
+    stage: &Stage<'_>,
+    kind: u8,
+    from: PersonId,
+) -> Result<BTreeSet<PersonId>, ReadFailed> {
+    let (prefix, mut found) = (key(kind, from.as_bytes()), linked(&stage.rows, kind, from)?);
     let staged = stage.changed(Table::Keeping).filter_map(|pair| pair.strip_prefix(&prefix[..]));
     found.extend(staged.filter_map(|bot| PersonId::from_slice(bot).ok()));
     Ok(found)

@@ -6,8 +6,10 @@ use crate::meta::context::Cx;
 use crate::meta::model::account::{Account, NotesKind};
 use crate::meta::model::attributes::{Attribute, Attributes};
 use crate::meta::model::credential::{Credential, Keyring, decode_keyring};
+use crate::meta::model::policy::segments::{Segments, Zone};
 use crate::stage::Stage;
 use crate::store::dyn_rows::ReadFailed;
+use crate::store::keys;
 use crate::store::rows::{Rows, Table, expect_intact};
 
 /// How long an operator claim from the identity provider protects a user. A user who is away for longer is assumed to
@@ -106,6 +108,29 @@ pub(in crate::meta) fn is_protected(cx: &Cx<'_, '_>, person: PersonId) -> Result
     }
     let attributes = account(cx.stage, person)?.attributes;
     Ok(is_approver(&attributes) || has_operator_claim(&attributes, cx.time_us))
+}
+
+/// Whether a user is in one of these segments or zones of the active policy. A bot inherits its owner's.
+pub(in crate::meta) fn is_in_segments(cx: &Cx<'_, '_>, user: PersonId, wanted: Segments) -> Result<bool, ReadFailed> {
+    let (policy, attributes) = (&cx.view.policy, account(cx.stage, user)?.attributes);
+    let (mut zone, owner) = (attributes.number(Attribute::Zone), attributes.id(Attribute::Owner));
+    if let Some(owner) = owner {
+        zone = account(cx.stage, owner)?.attributes.number(Attribute::Zone).or(zone);
+    }
+    if wanted.has(zone.and_then(Zone::from_number).unwrap_or_default()) {
+        return Ok(true);
+    }
+    for person in [Some(user), owner].into_iter().flatten() {
+        if wanted.intersects(policy.of_person(person)) {
+            return Ok(true);
+        }
+        for group in wanted.named().flat_map(|segment| &policy.spec().segments[segment].groups) {
+            if cx.stage.get(Table::GroupMember, &keys::pair(group.as_bytes(), person.as_bytes()))?.is_some() {
+                return Ok(true);
+            }
+        }
+    }
+    Ok(false)
 }
 
 pub(in crate::meta) fn credential(stage: &Stage<'_>, id: CredentialId) -> Result<Option<Credential>, ReadFailed> {

@@ -21,11 +21,21 @@ pub(super) const MESSAGE: Takes = Takes::only(
         Value::Reviewer,
         Value::Recovered,
         Value::AlsoInRoom,
+        Value::AttachmentBytes,
     ],
 );
 pub(super) const EDITED: Takes = Takes::only(
     &[Value::Text],
-    &[Value::Mentions, Value::Groups, Value::All, Value::Confirmed, Value::Written, Value::Reviewer, Value::Recovered],
+    &[
+        Value::Mentions,
+        Value::Groups,
+        Value::All,
+        Value::Confirmed,
+        Value::Written,
+        Value::Reviewer,
+        Value::Recovered,
+        Value::AttachmentBytes,
+    ],
 );
 const NAME_AND_TOPIC: Takes =
     Takes::only(&[Value::Name], &[Value::Topic, Value::Confirmed, Value::Written, Value::Reviewer]);

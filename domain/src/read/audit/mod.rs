@@ -1,6 +1,7 @@
 //! A room as an auditor sees it: the entries that the scopes cover, either as members saw them at a given time or as
 //! originally written.
 
+mod authored;
 mod by_seq;
 mod head;
 mod later_readers;
@@ -9,6 +10,7 @@ use std::collections::BTreeMap;
 
 use bytes::Bytes;
 
+pub use authored::{Authored, Place, authored};
 pub use by_seq::{any_direct, covers_room, is_own_case, recorded, written};
 pub use later_readers::{LaterReader, later_readers};
 
@@ -438,6 +440,7 @@ fn view<R: Rows>(rows: &R, id: RoomId, room: &Room) -> Result<RoomView, R::Error
         posting_restricted: false,
         awaits_message: false,
         joined_by_import: false,
+        abandoned: false,
         head: room.head,
         created_us: room.created_us,
         members: room.members,

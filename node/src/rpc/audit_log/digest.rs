@@ -35,7 +35,15 @@ pub(super) async fn addressees(
     let after: Option<PersonId> = optional_id_of_bytes("after", &params.after)?;
     let ids: Vec<PersonId> = params.people.iter().map(|id| id_of_bytes("people", id)).collect::<Result<_, _>>()?;
     let replica = node.member.host.meta().ok_or(CallError::NoReplica)?;
+    let (mail, link_requests) = (MailContext::of(node)?, params.link_requests);
+    let addressee = move |rows: &ShardRows, view: &domain::PersonView| mail.addressee(rows, view);
     let query = move |rows: &ShardRows| -> Result<_, StoreError> {
+        if link_requests {
+            let ids = identity::requested_links(rows, after, MAX_PAGE)?;
+            let next = ids.get(MAX_PAGE - 1).map(|last| bytes(*last)).unwrap_or_default();
+            let found = ids.into_iter().filter_map(|id| domain::person(rows, id).transpose());
+            return Ok((found.map(|view| addressee(rows, &view?)).collect::<Result<Vec<_>, _>>()?, next));
+        }
         if !ids.is_empty() {
             let found = ids.into_iter().filter_map(|id| domain::person(rows, id).transpose());
             let named = found.map(|view| {
@@ -56,24 +64,51 @@ pub(super) async fn addressees(
 
 fn can_receive_email(view: &domain::PersonView) -> bool {
     let has = |attribute| view.account.attributes.has(attribute);
-    has(Attribute::Email) && !has(Attribute::Inactive) && !has(Attribute::Bot)
+    has(Attribute::Email) && !has(Attribute::Inactive) && !has(Attribute::Bot) && !has(Attribute::InvitedBy)
 }
 
-fn addressee(rows: &ShardRows, view: &domain::PersonView) -> Result<wire::Addressee, StoreError> {
-    let (revision, last_sent_us) = identity::notes(rows, view.person, NotesKind::Digest)?;
-    let text = |attribute| view.account.attributes.text(attribute).to_owned();
-    let name = [text(Attribute::Name), text(Attribute::UserName), view.subject.clone()];
-    Ok(wire::Addressee {
-        person: bytes(view.person),
-        name: name.into_iter().find(|name| !name.is_empty()).unwrap_or_default(),
-        email: text(Attribute::Email),
-        locale: text(Attribute::Locale),
-        time_zone: text(Attribute::TimeZone),
-        wish: text(Attribute::Digest),
-        since_us: view.account.created_us,
-        told_us: last_sent_us.parse().unwrap_or(0),
-        revision,
-    })
+/// What an addressee depends on, besides the rows.
+struct MailContext {
+    guest_url: String,
+    now_us: i64,
+}
+
+impl MailContext {
+    fn of(node: &Node) -> Result<Self, CallError> {
+        let view = node.member.view().ok_or(CallError::NoReplica)?;
+        Ok(Self { guest_url: view.policy.spec().guests.url.clone(), now_us: node.member.seams.clock.now_us() })
+    }
+
+    fn addressee(&self, rows: &ShardRows, view: &domain::PersonView) -> Result<wire::Addressee, StoreError> {
+        let (revision, last_sent_us) = identity::notes(rows, view.person, NotesKind::Digest)?;
+        let own = &view.account.attributes;
+        let text = |attribute| own.text(attribute).to_owned();
+        let inviter = own.id(Attribute::InvitedBy).map(|inviter| domain::person(rows, inviter)).transpose()?.flatten();
+        let is_external = own.number(Attribute::Zone) == Some(domain::compliance::policy::Zone::Outside as i64);
+        // An invitee has no language yet, and probably shares the inviter's.
+        let locale = inviter.as_ref().unwrap_or(view).account.attributes.text(Attribute::Locale).to_owned();
+        Ok(wire::Addressee {
+            person: bytes(view.person),
+            name: display_name(view),
+            email: text(Attribute::Email),
+            locale,
+            time_zone: text(Attribute::TimeZone),
+            wish: text(Attribute::Digest),
+            since_us: view.account.created_us,
+            told_us: last_sent_us.parse().unwrap_or(0),
+            revision,
+            url: if is_external { self.guest_url.clone() } else { String::new() },
+            link_requested: own.has(Attribute::LinkRequested)
+                && identity::requested_link(rows, view.person, self.now_us)?.is_some(),
+            inviter: inviter.as_ref().map(display_name),
+        })
+    }
+}
+
+fn display_name(view: &domain::PersonView) -> String {
+    let own = &view.account.attributes;
+    let names = [own.text(Attribute::Name), own.text(Attribute::UserName), &view.subject];
+    names.into_iter().find(|name| !name.is_empty()).unwrap_or_default().to_owned()
 }
 
 pub(super) async fn waiting(
@@ -177,7 +212,7 @@ pub(super) async fn claim_reminders(
     Ok(wire::ClaimRemindersResponse { done: true, leader: 0, claimed: claimed.collect() })
 }
 
-/// Creates the password reset link if an operator's reset is pending, and returns the addressee for the e-mail.
+/// Creates the link that is waiting to be sent to a user, and returns the addressee for the e-mail.
 pub(super) async fn mail_reset(
     node: &Arc<Node>,
     params: &wire::MailResetRequest,
@@ -186,13 +221,14 @@ pub(super) async fn mail_reset(
     let hash: [u8; 32] =
         params.secret_hash.as_ref().try_into().map_err(|_| Status::invalid_argument("secret_hash must be 32 bytes"))?;
     let replica = node.member.host.meta().ok_or(CallError::NoReplica)?;
+    let mail = MailContext::of(node)?;
     let query = move |rows: &ShardRows| -> Result<_, StoreError> {
         let mut open = approvals::open_approval_requests(rows)?.into_iter();
         let approval = open
             .find(|(_, approval)| approval.action == approvals::ApprovalAction::ResetPassword(person))
             .map(|(approval, _)| approval);
         let link_exists = identity::credential(rows, identity::id_of_hash(&hash))?.is_some();
-        Ok((approval, link_exists, domain::person(rows, person)?.map(|view| addressee(rows, &view)).transpose()?))
+        Ok((approval, link_exists, domain::person(rows, person)?.map(|view| mail.addressee(rows, &view)).transpose()?))
     };
     let (approval, link_exists, addressee) = replica.read(query).await?;
     let no_addressee = wire::MailResetResponse { done: true, ..Default::default() };
@@ -200,9 +236,17 @@ pub(super) async fn mail_reset(
         // The link already exists: the response to an earlier attempt was lost.
         return Ok(wire::MailResetResponse { addressee, ..no_addressee });
     }
-    let Some(approval) = approval else { return Ok(no_addressee) };
-    let reset = MetaAction::Account(AccountAction::MailReset { approval, hash });
-    match replica.propose(meta::by_system(&node.member, reset)).await? {
+    let action = match approval {
+        _ if addressee.as_ref().is_some_and(|addressee| addressee.link_requested) => {
+            AccountAction::Invitation(identity::InvitationAction::CreateLink {
+                person,
+                hash: identity::social::Digest(hash),
+            })
+        }
+        Some(approval) => AccountAction::MailReset { approval, hash },
+        None => return Ok(no_addressee),
+    };
+    match replica.propose(meta::by_system(&node.member, MetaAction::Account(action))).await? {
         MetaOutcome::Committed { .. } => Ok(wire::MailResetResponse { addressee, ..no_addressee }),
         _ => Ok(no_addressee),
     }

@@ -231,6 +231,7 @@ fn in_shard<'a>(node: &'a Arc<Node>, shard: &'a ShardHandle, principal: Principa
     match call {
         Call::Claim(params) => handler(claims::claim(node, shard, principal, params), identity),
         Call::ReuseRoom(params) => handler(claims::reuse_room(node, shard, principal, params), identity),
+        Call::LeaseGroupDm(params) => handler(ready(coordination::lease_group_dm(node, params)), Outcome::Turn),
         Call::FindOutcome(params) => handler(claims::find_outcome(shard, principal, params), identity),
         Call::CheckHook(params) => handler(hooks::check(node, shard, principal, params), Outcome::Done),
         Call::ClaimConversation(params) => {

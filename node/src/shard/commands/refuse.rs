@@ -3,9 +3,10 @@
 use std::time::Duration;
 
 use futures_util::{StreamExt, stream};
+use hansard_domain::level::STORED_REFUSALS;
 use hansard_domain::limits::MAX_BATCH_COMMANDS;
 use hansard_domain::meta::compliance::policy::version_of_shard;
-use hansard_domain::{Action, Outcome, PersonId, Refusal, RequestId, RoomId, RuleId, read};
+use hansard_domain::{Action, COUNTED_REFUSAL, Outcome, PersonId, Refusal, RequestId, RoomId, RuleId, read};
 
 use crate::shard::error::{MembershipError, ProposeError, ReadError, unreadable};
 use crate::shard::handle::ShardHandle;
@@ -45,9 +46,9 @@ impl ShardHandle {
     /// The refusal goes through the log, so that apply decides and remembers it: an earlier attempt of the same request
     /// may still be in flight, and would be permitted if the facts change before it arrives.
     ///
-    /// If the user has too many refusals in this minute, the refusal is only counted. A quorum must still confirm the
-    /// leadership, since a deposed leader's stale rows could refuse a user who has been admitted meanwhile. `rule`
-    /// gives apply the reason when the policy forbids the request.
+    /// If the user has too many refusals in this minute, the refusal is counted instead of getting an entry. Below
+    /// feature level 5, it is then not remembered either, and a quorum only confirms the leadership. `rule` gives apply
+    /// the reason when the policy forbids the request.
     pub(super) async fn deny(
         &self,
         epoch: PolicyEpoch,
@@ -56,24 +57,19 @@ impl ShardHandle {
         refusal: Refusal,
     ) -> Result<Outcome, ProposeError> {
         let (person, room) = (request.actor, request.action.room());
-        match self.count(person, room, refusal, self.now_us()) {
-            Verdict::Record => {
-                self.put(Permitted {
-                    policy_version: epoch.policy_version,
-                    ..Permitted::new(request, self.level(), rule)
-                })
-                .await
-            }
-            Verdict::Counted => {
-                self.read_index().await.map_err(unconfirmed)?;
-                // Any earlier attempt that was in flight has been applied by now.
-                let first = read::first_outcome(&self.rows(), &unstamped(&request)).map_err(unreadable)?;
-                // As in apply, a decision does not count if the shard has adopted a newer policy.
-                let is_outdated = epoch.policy_version < version_of_shard(&self.rows()).map_err(unreadable)?;
-                self.wait_for_offsite().await?;
-                Ok(first.unwrap_or(Outcome::Refused(if is_outdated { Refusal::PolicyChanged } else { refusal })))
-            }
+        let is_counted = self.count(person, room, refusal, self.now_us()) == Verdict::Counted;
+        if !is_counted || self.level() >= STORED_REFUSALS {
+            let rule = if is_counted { rule | COUNTED_REFUSAL } else { rule };
+            let item = Permitted::new(request, self.level(), rule);
+            return self.put(Permitted { policy_version: epoch.policy_version, ..item }).await;
         }
+        self.read_index().await.map_err(unconfirmed)?;
+        // Any earlier attempt that was in flight has been applied by now.
+        let first = read::first_outcome(&self.rows(), &unstamped(&request)).map_err(unreadable)?;
+        // As in apply, a decision does not count if the shard has adopted a newer policy.
+        let is_outdated = epoch.policy_version < version_of_shard(&self.rows()).map_err(unreadable)?;
+        self.wait_for_offsite().await?;
+        Ok(first.unwrap_or(Outcome::Refused(if is_outdated { Refusal::PolicyChanged } else { refusal })))
     }
 
     /// Records one refusal of a user, or only counts it if the user has had many in this minute.

@@ -17,7 +17,8 @@ use tokio::time::Instant;
 
 use crate::shard::error::{ProposeError, UNREADABLE, unreadable};
 use crate::shard::handle::ShardHandle;
-use crate::shard::policy::room_policy::{PolicyEpoch, SETTLE_TIME, excluded_members};
+use crate::shard::policy::exclusions::excluded_members;
+use crate::shard::policy::room_policy::{PolicyEpoch, SETTLE_TIME};
 use crate::shard::policy::rosters::Roster;
 use crate::shard::policy::rules::AffectedUsers;
 use crate::shard::propose::batch::Permitted;

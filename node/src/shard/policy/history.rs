@@ -10,7 +10,7 @@ use hansard_storage::{ShardRows, StoreError};
 use super::rules::Rules;
 
 /// Whether a user who joins a public room now may read its history. They may if the policy would have let them read all
-/// of it when it was written.
+/// of it when it was written, or if they only lack contacts and their approval for the room includes its history.
 pub(in crate::shard) fn may_read_history(
     rules: &Rules,
     rows: &ShardRows,
@@ -18,11 +18,10 @@ pub(in crate::shard) fn may_read_history(
     person: PersonId,
     now_us: i64,
 ) -> Result<bool, StoreError> {
-    let own = rules.segments_of(&[person])?[0];
-    if own.has(Zone::Outside) {
+    let (own, scope) = (rules.segments_of(&[person])?[0], (policy, governed_as(rows, room)?));
+    if own.has(Zone::Outside) && !rules.is_approved_for_history(scope.1, person, now_us)? {
         return Ok(false);
     }
-    let scope = (policy, governed_as(rows, room)?);
     let mut moved = BTreeMap::new();
     let is_readable = rules.rosters.with(rows, (term, room), |roster| {
         for members in [&mut roster.current, &mut roster.former] {

@@ -1,6 +1,7 @@
 //! Evaluates the active policy for users and rooms, and caches the results. Nothing here proposes a command.
 
 mod entrants;
+pub(super) mod exclusions;
 pub(super) mod history;
 pub(super) mod imports;
 pub(super) mod permit_cache;

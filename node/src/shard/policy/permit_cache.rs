@@ -67,7 +67,12 @@ impl PermitCache {
     pub(in crate::shard) fn learn(&self, epoch: PolicyEpoch, actor: PersonId, action: &Action, outcome: Outcome) {
         let stale_key = match (*action, outcome) {
             (Action::SendMessage { room }, Outcome::Refused(_)) | (Action::Leave { room }, _) => (actor, room),
-            (Action::Remove { room, person } | Action::SetRole { room, person, .. }, _) => (person, room),
+            (
+                Action::Remove { room, person }
+                | Action::RemoveByGroup { room, person, .. }
+                | Action::SetRole { room, person, .. },
+                _,
+            ) => (person, room),
             _ => return,
         };
         self.with(epoch, |facts| facts.remove(&stale_key));

@@ -7,8 +7,8 @@ use std::time::Duration;
 use hansard_domain::level::TWO_PERSON_RULE;
 use hansard_domain::meta::compliance::policy::{Policy, Segments, Zone};
 use hansard_domain::read::branches::governed_as;
-use hansard_domain::{Action, LoadedFacts, Meeting, Member, PersonId, RoomId, Visibility, read};
-use hansard_policy::rules::{RoomMember, can_discover_public_room, members_to_evict};
+use hansard_domain::{Action, LoadedFacts, Meeting, Member, PersonId, RoomId, Visibility};
+use hansard_policy::rules::can_discover_public_room;
 use hansard_storage::{ShardRows, StoreError};
 use tokio::time::Instant;
 
@@ -143,7 +143,12 @@ impl RoomPolicy {
                     return Ok(meeting);
                 }
                 let entering = self.check_entry(rules, rows, epoch, (&policy, room, is_public), person, now)?;
-                Ok(if entering.bars() || meeting == Meeting::Free { entering } else { Meeting::Contact })
+                let is_decided = entering.bars() || meeting == Meeting::Free;
+                let has_history = !is_decided && rules.is_approved_for_history(room, person, now.us)?;
+                Ok(if is_decided || has_history { entering } else { Meeting::Contact })
+            }
+            Action::AddByGroup { room, person, .. } => {
+                self.check_entry(rules, rows, epoch, (&policy, room, is_public), person, now)
             }
             Action::Join { room }
                 if !is_member && facts.actor.as_ref().is_some_and(|member| member.invited.is_some()) =>
@@ -191,6 +196,13 @@ impl RoomPolicy {
         let (barred, governed_as) = (policy.separated_from(own), governed_as(rows, room)?);
         if !policy.is_common(governed_as)
             && barred.intersects(self.current_occupancy(rules, rows, epoch, room, |all| barred.intersects(all))?)
+        {
+            return Ok(Meeting::Never);
+        }
+        // A common room is exempt from all checks between its members, so it would bring customers together.
+        let has_others = |roster: &mut Roster| roster.current.has_other_organisation(rules, own);
+        if own.has_organisation()
+            && (policy.is_common(governed_as) || rules.rosters.with(rows, (epoch.term, room), has_others)?)
         {
             return Ok(Meeting::Never);
         }
@@ -395,36 +407,6 @@ impl RoomPolicy {
     pub(super) fn lock(&self) -> MutexGuard<'_, RoomPolicyState> {
         self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }
-}
-
-/// Returns the members that must leave a room under `policy`; in a DM, both or neither. `segments_of` returns users'
-/// segments, and `may_communicate` checks a pair of users.
-pub(crate) fn excluded_members(
-    rows: &ShardRows,
-    policy: &Policy,
-    room: RoomId,
-    segments_of: impl FnOnce(&[PersonId]) -> Result<Vec<Segments>, StoreError>,
-    mut may_communicate: impl FnMut([PersonId; 2]) -> Result<bool, StoreError>,
-) -> Result<Vec<PersonId>, StoreError> {
-    let Some(state) = read::room_state(rows, room)?.filter(|state| state.open && !state.closed) else {
-        return Ok(Vec::new());
-    };
-    let members = read::current_members(rows, room)?;
-    let people: Vec<PersonId> = members.iter().map(|member| member.person).collect();
-    if let Some(pair) = state.pair {
-        return Ok(if people.is_empty() || may_communicate(pair)? { Vec::new() } else { people });
-    }
-    if people.len() < 2 || policy.is_common(state.origin.map_or(room, |origin| origin.room)) {
-        return Ok(Vec::new());
-    }
-    let present = members.iter().zip(segments_of(&people)?);
-    let present = present.map(|(member, segments)| RoomMember {
-        person: member.person,
-        role: member.role,
-        since: member.since,
-        segments,
-    });
-    members_to_evict(policy, present.collect(), may_communicate)
 }
 
 #[cfg(test)]

@@ -313,6 +313,23 @@ impl Rules {
         Ok(approval.map(|contact| if contact.until_us == 0 { i64::MAX } else { contact.until_us }))
     }
 
+    /// Whether a user's approval for a room includes its history.
+    pub(super) fn is_approved_for_history(
+        &self,
+        room: RoomId,
+        user: PersonId,
+        now_us: i64,
+    ) -> Result<bool, StoreError> {
+        let Some(rows) = self.meta()? else { return Ok(false) };
+        let approval = policy::contact(&rows, [user, policy::as_contact(room)])?;
+        Ok(approval.is_some_and(|contact| contact.with_history && contact.is_active(now_us)))
+    }
+
+    /// How many entries of meta's audit log the cached segments reflect.
+    pub(in crate::shard) fn processed(&self) -> u64 {
+        if self.version() == 0 { u64::MAX } else { self.state().processed }
+    }
+
     /// Decides whether two users may communicate. Every operation that brings users together or shows them to each
     /// other calls this.
     pub(crate) fn may_meet(&self, pair: [PersonId; 2], now_us: i64) -> Result<Meeting, StoreError> {
@@ -331,11 +348,16 @@ impl Rules {
         Ok(policy.may_meet(sides[0], sides[1], contact).meeting)
     }
 
-    /// Like `may_meet`, for two present or future members of a room. One of them may be approved for the whole room.
+    /// Like `may_meet`, for two present or future members of a room. One of them may be approved for the whole room,
+    /// and guests of one organisation need no approval.
     pub(crate) fn may_share(&self, room: RoomId, pair: [PersonId; 2], now_us: i64) -> Result<bool, StoreError> {
         match self.may_meet(pair, now_us)? {
             Meeting::Ask => {}
             meeting => return Ok(!meeting.bars()),
+        }
+        let sides = self.segments_of(&pair)?;
+        if sides[0].is_same_organisation(sides[1]) {
+            return Ok(true);
         }
         match self.meta()? {
             Some(rows) => policy::is_approved_for(&rows, room, pair, now_us),

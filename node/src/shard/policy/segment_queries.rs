@@ -93,6 +93,12 @@ impl SegmentIndex {
             .any(|(segments, group)| segments.intersects(wanted) && group.except(user).next().is_some()))
     }
 
+    /// Whether any user is a guest of another organisation than a guest with these segments.
+    pub(super) fn has_other_organisation(&mut self, rules: &Rules, own: Segments) -> Result<bool, StoreError> {
+        self.refresh(rules)?;
+        Ok(self.groups.keys().any(|theirs| theirs.is_other_organisation(own)))
+    }
+
     /// Whether `user` lacks an approval that is needed to share the room with these users.
     pub(in crate::shard) fn needs_approval(
         &mut self,
@@ -131,11 +137,12 @@ impl SegmentIndex {
     ) -> Result<bool, StoreError> {
         self.refresh(rules)?;
         let (own, is_common) = (rules.segments_of(&[reader])?[0], policy.is_common(room));
+        let is_approved = rules.is_approved_for_history(room, reader, now_us)?;
         for (theirs, group) in &self.groups {
             if group.except(reader).next().is_some() && policy.screens_for(*theirs, own) {
                 return Ok(false);
             }
-            if is_common || policy.may_meet(*theirs, own, false).meeting == Meeting::Free {
+            if is_common || !policy.may_meet(*theirs, own, is_approved).meeting.bars() {
                 continue;
             }
             // This stops at the first writer who is not one of the reader's contacts.
@@ -166,7 +173,7 @@ impl SegmentIndex {
                 };
                 former.iter().filter(|(theirs, _)| bars(*theirs)).map(|(_, until_us)| (*writer, *until_us)).max()
             };
-            if last_barred(false).is_some() {
+            if last_barred(rules.is_approved_for_history(room, reader, now_us)?).is_some() {
                 found.extend(last_barred(rules.may_meet([*writer, reader], now_us)? == Meeting::Contact));
             }
         }

@@ -14,8 +14,9 @@ use hansard_domain::{
 use hansard_storage::{AppliedMark, ShardRows};
 
 use crate::raft::test_store::{Kind, TestStore};
+use crate::shard::policy::exclusions::excluded_members;
 use crate::shard::policy::history::may_read_history;
-use crate::shard::policy::room_policy::{PolicyEpoch, PolicyTime, RoomPolicy, excluded_members};
+use crate::shard::policy::room_policy::{PolicyEpoch, PolicyTime, RoomPolicy};
 use crate::shard::policy::rosters::Roster;
 use crate::shard::request::unstamped;
 use crate::shard::{ProposeRequest, Rules};
@@ -95,7 +96,7 @@ impl Fixture {
     }
 
     fn approve(&mut self, person: PersonId, other: PersonId, until_us: i64) {
-        let contact = Contact { since_us: 0, until_us, by: user(0), ended_us: 0, room: None };
+        let contact = Contact { with_history: false, since_us: 0, until_us, by: user(0), ended_us: 0, room: None };
         let key = Key::new(&[*person.min(other).as_bytes(), *person.max(other).as_bytes()].concat());
         let change = Change { table: Table::Contact, key, value: Some(contact.encode().into()) };
         let mark = self.next_mark();

@@ -53,7 +53,7 @@ impl Accounts<'_> {
     }
 
     /// Reads the account of the user whose password a link resets.
-    pub(crate) async fn by_id(&self, person: hansard_domain::PersonId) -> Result<Option<Holder>, Status> {
+    pub async fn by_id(&self, person: hansard_domain::PersonId) -> Result<Option<Holder>, Status> {
         let epoch = self.upstream.directory().person_revoked(person).1;
         let who = self.principal(&Holder { person, epoch, account: Default::default(), notice: 0 })?;
         let call = Call::ReadPeople(wire::ReadPeople { people: vec![bytes(person)], only_open: false });

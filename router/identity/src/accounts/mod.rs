@@ -7,6 +7,7 @@
 //! Passwords and passkeys are opaque to this module. Every change has a request id, which a retry must repeat.
 
 pub(crate) mod factors;
+mod invitations;
 mod secret;
 
 use bytes::Bytes;
@@ -17,7 +18,7 @@ use hansard_domain::limits::DERIVED_TOKEN_LIFE_S;
 use hansard_domain::meta::compliance::policy::Zone;
 use hansard_domain::meta::deferred::LOCKED_OUT;
 use hansard_domain::meta::identity::{
-    Account, AccountAction, Attribute, Attributes, Credential, CredentialKind, OWN_ISSUER, passkey_id, password_id,
+    Account, AccountAction, Attribute, Attributes, Credential, CredentialKind, passkey_id, password_id,
 };
 use hansard_domain::{CredentialId, Kind, PersonId, Refusal, RequestId};
 use hansard_proto::cluster::v1 as wire;
@@ -337,38 +338,6 @@ impl<'a> Accounts<'a> {
         let (person, data) = (holder.person, data.to_vec().into());
         let make = AccountAction::MakeCredential { id, kind, person, attributes, data };
         self.change(Some(&self.principal(holder)?), request, &make).await.map(drop)
-    }
-
-    /// Accepts an invitation under this user name. `password` is a hash, or empty if the user creates a passkey
-    /// instead. A retry with the same secret yields the same user.
-    pub async fn accept(
-        &self,
-        invitation: &Secret,
-        user_name: &str,
-        name: &str,
-        password: &str,
-    ) -> Result<Holder, Status> {
-        let names = sha256(&[b"hansard invitation", &invitation.hash(), user_name.as_bytes()]);
-        let request = RequestId::from_bytes(*names.first_chunk().expect("a hash has 32 bytes"));
-        let accept = AccountAction::AcceptInvitation {
-            invitation: invitation.id(),
-            person: self.invitee_id(invitation.id()).await?,
-            attributes: Attributes::default().with(Attribute::UserName, user_name).with(Attribute::Name, name),
-            data: password.as_bytes().to_vec().into(),
-        };
-        let done = self.change(None, request, &accept).await?;
-        Holder::read(&done.person.ok_or_else(|| unexpected_response().into_status())?)
-    }
-
-    /// Returns the id for an invited user. The id belongs to this router's office, unless an earlier attempt has
-    /// already assigned another.
-    async fn invitee_id(&self, invitation: CredentialId) -> Result<PersonId, Status> {
-        let derived = PersonId::derive(PersonId::SYSTEM, RequestId::from_bytes(*invitation.as_bytes()));
-        let slots = self.upstream.home_slots();
-        // A password reset invitation resolves to an existing user, whose id was not derived by any earlier attempt.
-        let earlier = self.known(OWN_ISSUER, &invitation.to_string()).await?.map(|holder| holder.person);
-        let earlier = earlier.filter(|person| slots.can_derive(derived, *person));
-        Ok(earlier.unwrap_or_else(|| slots.person(self.upstream.site(), derived)))
     }
 
     /// Commits an account command.

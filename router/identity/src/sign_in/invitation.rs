@@ -5,8 +5,9 @@ use std::sync::Arc;
 
 use axum::extract::{Request, State};
 use axum::response::Response;
-use hansard_domain::RequestId;
-use hansard_domain::meta::identity::{Attribute, CredentialKind, password_id};
+use hansard_domain::level::GUESTS;
+use hansard_domain::meta::identity::{Attribute, Attributes, CredentialKind, password_id};
+use hansard_domain::{PersonId, RequestId};
 use hansard_proto::rpc::Status;
 use hansard_proto::visible;
 use hansard_router_base::http_util::bearer;
@@ -42,17 +43,26 @@ pub(super) async fn invited(State(sign_in): State<Arc<SignIn>>, request: Request
     let _permit = sign_in.acquire_slot(&peer(request.extensions())?).await?;
     let (_, held) = find(&sign_in, request.headers()).await?;
     let attributes = &held.credential.attributes;
-    // A password reset link stores only the user name, so the display name comes from the account.
-    let mut user = None;
-    if let Some(person) = attributes.id(Attribute::Guest).filter(|_| attributes.has(Attribute::Email)) {
-        let found = sign_in.identity.accounts().by_user_name(attributes.text(Attribute::Email)).await?;
-        user = found.filter(|found| found.person == person);
-    }
+    let accounts = sign_in.identity.accounts();
+    // A link to an existing account stores no name, so that comes from the account.
+    let user = match attributes.id(Attribute::Guest) {
+        Some(person) => accounts.by_id(person).await?.map(|user| user.account.attributes),
+        None => None,
+    };
+    let shown = user.as_ref().unwrap_or(attributes);
+    let inviter = match attributes.id(Attribute::InvitedBy) {
+        Some(PersonId::SYSTEM) => None,
+        Some(inviter) => accounts.by_id(inviter).await?,
+        None => held.holder.clone(),
+    };
+    let is_reset = user.as_ref().is_some_and(|user| user.has(Attribute::UserName));
     let body = json!({
         "company": sign_in.config.company,
-        "name": user.as_ref().map_or(attributes, |user| &user.account.attributes).text(Attribute::Name),
-        "email": attributes.text(Attribute::Email),
-        "by": held.holder.as_ref().map(|holder| holder.name()),
+        "name": shown.text(Attribute::Name),
+        // The page suggests this as the user name.
+        "email": shown.text(if is_reset { Attribute::UserName } else { Attribute::Email }),
+        "by": inviter.as_ref().map(|inviter| inviter.name()),
+        "reset": is_reset,
         "expires": convert::timestamp_s(held.credential.expires_s()).to_string(),
     });
     Ok(response::json(StatusCode::OK, body.to_string()))
@@ -76,23 +86,40 @@ pub(super) async fn accept(State(sign_in): State<Arc<SignIn>>, own: OwnPageReque
     };
     let accounts = sign_in.identity.accounts();
     // A reset link replaces only the password.
-    if let Some(person) = held.credential.attributes.id(Attribute::Guest)
-        && let Some(user) = accounts.by_id(person).await?
-    {
-        second_factor::check(&sign_in, &own, (&user, false), &accounts.factors(&user, false).await?).await?;
+    let link = &held.credential.attributes;
+    let user = match link.id(Attribute::Guest) {
+        Some(person) => accounts.by_id(person).await?,
+        None => None,
+    };
+    let is_reset = user.as_ref().is_some_and(|user| !is_pending(&user.account.attributes));
+    if let Some(user) = user.as_ref().filter(|_| is_reset) {
+        second_factor::check(&sign_in, &own, (user, false), &accounts.factors(user, false).await?).await?;
     }
-    let holder = accounts.accept(&secret, &guest.user_name, &guest.name, &hash).await?;
+    let names = Attributes::default().with(Attribute::UserName, &guest.user_name);
+    let can_add_name = sign_in.identity.upstream.directory().feature_level() >= GUESTS;
+    let holder = match &user {
+        Some(user) if !is_reset => {
+            accounts.accept_as(&secret, user.person, names.with(Attribute::Name, &guest.name), &hash).await?
+        }
+        Some(user) if link.has(Attribute::InvitedBy) => {
+            accounts.accept_as(&secret, user.person, Attributes::default(), &hash).await?
+        }
+        Some(user) if can_add_name && !user.account.attributes.has(Attribute::UserName) => {
+            accounts.accept_as(&secret, user.person, names, &hash).await?
+        }
+        _ => accounts.accept(&secret, &guest.user_name, &guest.name, &hash).await?,
+    };
     let factors = accounts.factors(&holder, false).await?;
     let request = || RequestId::from_bytes(sign_in.identity.entropy.id());
     if factors.is_required && factors.totp.is_none() && !factors.has_passkey && !hash.is_empty() {
         // The password is set. The user now signs in with it, and sets up the second factor there.
-        if held.credential.attributes.has(Attribute::Guest) {
+        if is_reset {
             accounts.end_all(&holder, request()).await?;
             tokio::time::sleep(REVOCATION_SECOND).await;
         }
         return Err(second_factor::setup_needed(&sign_in).into());
     }
-    if held.credential.attributes.id(Attribute::Guest).is_none() {
+    if !is_reset {
         return Ok(cookie_response(begin(&sign_in, &own.site, &own.headers, &own.peer, (&holder, false)).await?));
     }
     // A user who resets their password by choosing a passkey has still lost the old password. Others may know it, so
@@ -101,6 +128,10 @@ pub(super) async fn accept(State(sign_in): State<Arc<SignIn>>, own: OwnPageReque
         accounts.end(&holder, request(), password_id(holder.person)).await?;
     }
     Ok(cookie_response(revoke_all_and_begin(&sign_in, &own, &holder).await?))
+}
+
+fn is_pending(account: &Attributes) -> bool {
+    account.has(Attribute::InvitedBy)
 }
 
 async fn find(sign_in: &SignIn, headers: &HeaderMap) -> Result<(Secret, HeldCredential), Status> {

@@ -81,6 +81,7 @@ pub fn routes() -> Router<Arc<SignIn>> {
         .route("/v1/sign-in", get(demo::options))
         .route("/v1/sign-in/demo", post(demo::demo))
         .route("/v1/sign-in/password", post(passwords::sign_in))
+        .route("/v1/sign-in/reset", post(passwords::request_reset))
         .route("/v1/sign-in/passkey/begin", post(passkeys::begin_authentication))
         .route("/v1/sign-in/passkey/finish", post(passkeys::finish_authentication))
         .route("/v1/sign-in/oidc", get(oidc::start))

@@ -1,13 +1,17 @@
 //! Signing in with a password, and changing a password.
 
 use std::sync::Arc;
+use std::time::Duration;
 
 use axum::extract::State;
 use axum::response::Response;
 use hansard_domain::RequestId;
+use hansard_domain::meta::identity::{Attribute, may_request_reset};
 use hansard_proto::rpc::Status;
 use hansard_proto::status;
+use hansard_router_base::http_util::response;
 use hansard_router_base::{reason, refuse};
+use http::StatusCode;
 use serde::Deserialize;
 use tonic::Code;
 
@@ -31,6 +35,14 @@ struct Changed {
     current: String,
     password: String,
 }
+
+#[derive(Deserialize)]
+struct Forgotten {
+    name: String,
+}
+
+/// Longer than a change to `meta` takes between distant offices.
+const RESET_RESPONSE_TIME: Duration = Duration::from_secs(1);
 
 /// `POST /v1/sign-in/password`: signs in with an LDAP or local password.
 pub(super) async fn sign_in(State(sign_in): State<Arc<SignIn>>, own: OwnPageRequest) -> Result<Response, Refused> {
@@ -71,6 +83,11 @@ pub(super) async fn change_password(
     let Changed { current, password } = own.read()?;
     check_offered(&sign_in)?;
     let holder = own.signed_in(&sign_in).await?.holder;
+    if !holder.account.attributes.has(Attribute::UserName) {
+        let text = "your account has no user name, so you could not sign in with a password: ask an operator for a password \
+                    reset link, which also lets you choose a user name";
+        return Err(status::new(Code::FailedPrecondition, reason::BAD_NAME, text).into());
+    }
     check_new(&password, holder.name())?;
     if sign_in.identity.accounts().password(holder.person).await?.is_some() {
         let account = holder.person.to_string();
@@ -85,6 +102,29 @@ pub(super) async fn change_password(
         .set_password(&holder, RequestId::from_bytes(sign_in.identity.entropy.id()), &hash)
         .await?;
     Ok(cookie_response(revoke_all_and_begin(&sign_in, &own, &holder).await?))
+}
+
+/// `POST /v1/sign-in/reset`: e-mails a reset link to a guest. Neither the response nor its timing reveals whether the
+/// user exists.
+pub(super) async fn request_reset(
+    State(sign_in): State<Arc<SignIn>>,
+    own: OwnPageRequest,
+) -> Result<Response, Refused> {
+    let Forgotten { name } = own.read()?;
+    check_offered(&sign_in)?;
+    let accounts = sign_in.identity.accounts();
+    // Requests count like wrong passwords, but cannot lock the user out of signing in.
+    count(&sign_in, &own, &format!("\nreset {}", name.to_lowercase())).await?;
+    let now_us = sign_in.identity.clock.now_us();
+    let found = accounts.by_user_name(&name).await?.filter(|user| may_request_reset(&user.account, now_us));
+    let request = async {
+        let Some(user) = found else { return };
+        if let Err(error) = accounts.request_reset(user.person).await {
+            tracing::info!(person = %user.person, error = error.message, "cannot request a password reset link");
+        }
+    };
+    tokio::join!(request, tokio::time::sleep(RESET_RESPONSE_TIME));
+    Ok(response::json(StatusCode::ACCEPTED, "{}".to_owned()))
 }
 
 /// Fails if local passwords and passkeys are disabled.

@@ -44,7 +44,12 @@ pub(super) async fn get(
     let group = |id: GroupId| group_names.get(&id).cloned().unwrap_or_else(|| id.to_string());
     let person = |id: PersonId| person_names.get(&id).cloned().unwrap_or_else(|| id.to_string());
     let since = (view.since_us != 0).then(|| convert::timestamp(view.since_us));
-    Ok(v1::GetPolicyResponse { version: view.version, text: write(&policy, group, person), since })
+    Ok(v1::GetPolicyResponse {
+        source: String::new(),
+        version: view.version,
+        text: write(&policy, group, person),
+        since,
+    })
 }
 
 pub(super) async fn contacts(

@@ -40,6 +40,7 @@ fn contents() -> Vec<Vec<u8>> {
     let field = |text: &str| Some(text.to_owned());
     let full = Content {
         picture: Some("89504e47".into()),
+        attachment_bytes: field("12"),
         hook: field("command"),
         url: field("https://ci.example.com/run"),
         host: field("ci.example.com"),

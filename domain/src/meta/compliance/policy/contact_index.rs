@@ -156,7 +156,7 @@ mod tests {
     #[test]
     fn backfill_result_is_independent_of_commit_grouping() {
         let mut world = world();
-        let old = Contact { since_us: START_US, until_us: 0, by: OLGA, ended_us: 0, room: None };
+        let old = Contact { since_us: START_US, until_us: 0, by: OLGA, ended_us: 0, room: None, with_history: false };
         let pairs =
             (0..CONTACTS_AT_ONCE as u128).map(|number| [ANN, PersonId::from_bytes((2 << 120 | number).to_be_bytes())]);
         let put = |table, key: &[u8], value: Vec<u8>| Change { table, key: Key::new(key), value: Some(value.into()) };

@@ -1,24 +1,28 @@
 //! Contacts and contact requests. A contact is a pair of users who are approved to communicate where the policy
 //! requires approval.
 
+use super::admissions::{self, Admission};
 use super::contact_index;
 use super::rows::{Contact, ContactRequest, ContactRequestState, as_contact, contact_key, head, put_head};
-use crate::base::ids::{PersonId, RoomId};
+use crate::base::ids::PersonId;
 use crate::base::refusal::Refusal;
 use crate::level::TWO_PERSON_RULE;
 use crate::limits::{MAX_CONTACT_REQUESTS, MAX_REASON_BYTES, MAX_SUBJECT_BYTES};
+use crate::meta::command::policy::RoomAccess;
 use crate::meta::context::{Checked, Cx};
-use crate::meta::model::attributes::Attribute;
-use crate::meta::model::policy::segments::Zone;
-use crate::meta::rows::users::{account, is_known, principal};
+use crate::meta::rows::users::{is_in_segments, is_known, principal};
 use crate::quota::{self, Quota};
 use crate::rules::rule_id::RuleId;
 use crate::store::dyn_rows::ReadFailed;
-use crate::store::keys;
 use crate::store::rows::{Table, expect_intact};
 
 /// Creates a contact request. The outcome does not reveal whether the other user exists.
-pub(super) fn request(cx: &mut Cx<'_, '_>, person: PersonId, name: &str, reason: &str) -> Checked {
+pub(super) fn request(
+    cx: &mut Cx<'_, '_>,
+    (person, room): (PersonId, Option<RoomAccess>),
+    name: &str,
+    reason: &str,
+) -> Checked {
     if cx.view.policy_version == 0 {
         return Ok(Err(Refusal::NoBook));
     }
@@ -42,6 +46,7 @@ pub(super) fn request(cx: &mut Cx<'_, '_>, person: PersonId, name: &str, reason:
         requested_us: cx.time_us,
         decided_by: PersonId::SYSTEM,
         decided_us: 0,
+        room,
     };
     cx.stage.put(Table::ContactAsk, &head.last_request.to_be_bytes(), Some(request.encode()));
     put_head(cx.stage, &head);
@@ -61,20 +66,33 @@ pub(super) fn allow(cx: &mut Cx<'_, '_>, pair: [PersonId; 2], until_us: i64, num
             return Ok(Err(Refusal::PersonUnknown));
         }
     }
+    // If the requested name matched no user, the approver chooses the other user.
+    let is_for_pair = |request: &ContactRequest| {
+        let has_other = request.person == PersonId::SYSTEM || pair.contains(&request.person);
+        request.room.is_none() && pair.contains(&request.requester) && has_other
+    };
     if number != 0
-        && let Err(refusal) = decide_request(cx, number, Some(pair))?
+        && let Err(refusal) = decide_request(cx, number, ContactRequestState::Allowed, is_for_pair)?
     {
         return Ok(Err(refusal));
     }
     contact_index::skip_backfill_if_empty(cx)?;
-    let contact = Contact { since_us: cx.time_us, until_us, by: cx.actor, ended_us: 0, room: None };
+    let contact =
+        Contact { since_us: cx.time_us, until_us, by: cx.actor, ended_us: 0, room: None, with_history: false };
     let before = stored_contact(cx, pair)?;
     contact_index::put(cx.stage, pair, before.as_ref(), &contact);
     Ok(Ok(()))
 }
 
-/// Allows a user to share a room with all its members, without a contact with each of them.
-pub(super) fn allow_in_room(cx: &mut Cx<'_, '_>, person: PersonId, room: RoomId, until_us: i64) -> Checked {
+/// Allows a user to share a room with all its members, without a contact with each of them. `number` identifies the
+/// request, and is 0 if there is none.
+pub(super) fn allow_in_room(
+    cx: &mut Cx<'_, '_>,
+    person: PersonId,
+    RoomAccess { room, with_history }: RoomAccess,
+    until_us: i64,
+    number: u64,
+) -> Checked {
     if cx.level < TWO_PERSON_RULE {
         return Ok(Err(Refusal::LevelTooLow));
     }
@@ -87,9 +105,21 @@ pub(super) fn allow_in_room(cx: &mut Cx<'_, '_>, person: PersonId, room: RoomId,
     if person == PersonId::SYSTEM || !is_known(cx.stage, person)? {
         return Ok(Err(Refusal::PersonUnknown));
     }
+    if number != 0 {
+        let Some(request) = open_request(cx, number)? else { return Ok(Err(Refusal::ContactUnknown)) };
+        if let Err(refusal) = check_can_approve(cx, &[request.requester])? {
+            return Ok(Err(refusal));
+        }
+        let is_for_room =
+            |request: &ContactRequest| request.person == person && request.room.is_some_and(|it| it.room == room);
+        if let Err(refusal) = decide_request(cx, number, ContactRequestState::Allowed, is_for_room)? {
+            return Ok(Err(refusal));
+        }
+        admissions::add(cx, &Admission { time_us: cx.time_us, number, room, person, requester: request.requester });
+    }
     contact_index::skip_backfill_if_empty(cx)?;
     let pair = [person, as_contact(room)];
-    let contact = Contact { since_us: cx.time_us, until_us, by: cx.actor, ended_us: 0, room: Some(room) };
+    let contact = Contact { since_us: cx.time_us, until_us, by: cx.actor, ended_us: 0, room: Some(room), with_history };
     let before = stored_contact(cx, pair)?;
     contact_index::put(cx.stage, pair, before.as_ref(), &contact);
     Ok(Ok(()))
@@ -116,7 +146,7 @@ pub(super) fn refuse(cx: &mut Cx<'_, '_>, number: u64) -> Checked {
     if !may_decide(cx)? {
         return Ok(Err(Refusal::NotApprover));
     }
-    decide_request(cx, number, None)
+    decide_request(cx, number, ContactRequestState::Refused, |_| true)
 }
 
 /// Ends a contact. The actor must be one of its two users, an approver, or the system once the contact has expired.
@@ -141,21 +171,20 @@ fn stored_contact(cx: &Cx<'_, '_>, pair: [PersonId; 2]) -> Result<Option<Contact
         .map(|row| expect_intact(Contact::decode(&row), Table::Contact)))
 }
 
-/// Closes a contact request, or changes nothing if that is refused. `allowed` is the approved pair, or `None` for a
-/// rejection.
-fn decide_request(cx: &mut Cx<'_, '_>, number: u64, allowed: Option<[PersonId; 2]>) -> Checked {
+fn open_request(cx: &Cx<'_, '_>, number: u64) -> Result<Option<ContactRequest>, ReadFailed> {
     let row = cx.stage.get(Table::ContactAsk, &number.to_be_bytes())?;
-    let request = row
-        .map(|row| expect_intact(ContactRequest::decode(&row), Table::ContactAsk))
-        .filter(|request| request.state == ContactRequestState::Open);
-    // If the requested name matched no user, the approver chooses the other user.
-    let matches_pair = |request: &ContactRequest| {
-        allowed.is_none_or(|pair| {
-            pair.contains(&request.requester) && (request.person == PersonId::SYSTEM || pair.contains(&request.person))
-        })
-    };
-    let Some(request) = request.filter(matches_pair) else { return Ok(Err(Refusal::ContactUnknown)) };
-    let state = if allowed.is_some() { ContactRequestState::Allowed } else { ContactRequestState::Refused };
+    let request = row.map(|row| expect_intact(ContactRequest::decode(&row), Table::ContactAsk));
+    Ok(request.filter(|request| request.state == ContactRequestState::Open))
+}
+
+/// Closes a contact request. Changes nothing unless the request is open and `matches` the decision.
+fn decide_request(
+    cx: &mut Cx<'_, '_>,
+    number: u64,
+    state: ContactRequestState,
+    matches: impl Fn(&ContactRequest) -> bool,
+) -> Checked {
+    let Some(request) = open_request(cx, number)?.filter(matches) else { return Ok(Err(Refusal::ContactUnknown)) };
     let decided = ContactRequest { state, decided_by: cx.actor, decided_us: cx.time_us, ..request };
     cx.stage.put(Table::ContactAsk, &number.to_be_bytes(), Some(decided.encode()));
     let mut head = head(cx.stage)?;
@@ -170,27 +199,5 @@ fn may_decide(cx: &Cx<'_, '_>) -> Result<bool, ReadFailed> {
     if cx.rule != RuleId::ApproversDecide.number() {
         return Ok(true);
     }
-    let policy = cx.view.policy.clone();
-    let approvers = policy.spec().approvers;
-    let attributes = account(cx.stage, cx.actor)?.attributes;
-    let (mut zone, owner) = (attributes.number(Attribute::Zone), attributes.id(Attribute::Owner));
-    if let Some(owner) = owner {
-        zone = account(cx.stage, owner)?.attributes.number(Attribute::Zone).or(zone);
-    }
-    if approvers.has(zone.and_then(Zone::from_number).unwrap_or_default()) {
-        return Ok(true);
-    }
-    for person in [Some(cx.actor), owner].into_iter().flatten() {
-        if approvers.intersects(policy.of_person(person)) {
-            return Ok(true);
-        }
-        for segment in approvers.named() {
-            for group in &policy.spec().segments[segment].groups {
-                if cx.stage.get(Table::GroupMember, &keys::pair(group.as_bytes(), person.as_bytes()))?.is_some() {
-                    return Ok(true);
-                }
-            }
-        }
-    }
-    Ok(false)
+    is_in_segments(cx, cx.actor, cx.view.policy.spec().approvers)
 }

@@ -6,6 +6,7 @@
 //! brings users together calls [`may_meet`]. *Content rules* define what to detect in messages. Without a policy,
 //! everything is allowed and nothing needs approval.
 
+mod admissions;
 mod contact_index;
 mod contacts;
 mod coverage;
@@ -15,15 +16,17 @@ pub(in crate::meta) mod rows;
 #[cfg(test)]
 mod tests;
 
-pub use crate::meta::command::policy::PolicyAction;
+pub use crate::meta::command::policy::{PolicyAction, RoomAccess};
 pub use crate::meta::identity::former::{Former, last_exemption_us};
 pub use crate::meta::model::policy::content::{ContentAction, ContentRule, ReviewShare};
 pub use crate::meta::model::policy::files::{FileRule, is_type_pattern};
+pub use crate::meta::model::policy::guests::GuestRules;
 pub use crate::meta::model::policy::hook_targets::{HookTarget, HostPattern};
 pub use crate::meta::model::policy::rules::{Effect, Rule};
 pub use crate::meta::model::policy::second_factor::SecondFactor;
 pub use crate::meta::model::policy::segments::{Segments, Zone};
 pub use crate::meta::model::policy::{Policy, PolicyError, PolicySpec, Segment, Verdict};
+pub use admissions::{Admission, admissions};
 pub use coverage::{CoverageGap, rules_lost_by_policy_change, rules_lost_since};
 pub use read::{
     Pair, active_policy, affected_users, are_indexed, contact, contact_requests, contacts, former_segments,
@@ -36,7 +39,7 @@ use std::sync::Arc;
 
 use crate::base::ids::PersonId;
 use crate::base::refusal::Refusal;
-use crate::level::{ACCOUNTS, TWO_PERSON_RULE};
+use crate::level::{ACCOUNTS, GUESTS, TWO_PERSON_RULE};
 use crate::limits::MAX_POLICIES_KEPT;
 use crate::meta::command::MetaCommand;
 use crate::meta::context::{Checked, Cx};
@@ -56,15 +59,23 @@ pub(in crate::meta) fn apply(
     action: &PolicyAction,
     time_us: i64,
 ) -> Checked {
-    if command.level < ACCOUNTS {
+    if command.level < ACCOUNTS || (action.is_about_room_request() && command.level < GUESTS) {
         return Ok(Err(Refusal::LevelTooLow));
     }
     let cx = &mut Cx::new(stage, view, command, time_us);
     match action {
         PolicyAction::Propose(policy) => propose(cx, policy),
-        PolicyAction::RequestContact { person, name, reason } => contacts::request(cx, *person, name, reason),
+        PolicyAction::RequestContact { person, name, reason, room } => {
+            contacts::request(cx, (*person, *room), name, reason)
+        }
         PolicyAction::AllowContact { pair, until_us, request } => contacts::allow(cx, *pair, *until_us, *request),
-        PolicyAction::AllowInRoom { person, room, until_us } => contacts::allow_in_room(cx, *person, *room, *until_us),
+        PolicyAction::AllowInRoom { person, room, until_us, request, with_history } => contacts::allow_in_room(
+            cx,
+            *person,
+            RoomAccess { room: *room, with_history: *with_history },
+            *until_us,
+            *request,
+        ),
         PolicyAction::RefuseContact(request) => contacts::refuse(cx, *request),
         PolicyAction::EndContact(pair) => contacts::end(cx, *pair),
         PolicyAction::IndexContacts => match cx.actor {

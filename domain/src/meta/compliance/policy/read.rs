@@ -8,6 +8,7 @@ use crate::lookup::listing::{Listing, ids_after};
 use crate::lookup::record::RecordEntry;
 use crate::meta::command::MetaAction;
 use crate::meta::command::account::AccountAction;
+use crate::meta::command::invitation::InvitationAction;
 use crate::meta::command::policy::PolicyAction;
 use crate::meta::identity::former;
 use crate::meta::identity::read::{find_person, groups_of};
@@ -81,7 +82,8 @@ type OwnSegments = (Segments, Option<Zone>, Option<PersonId>);
 fn own_segments<R: Rows>(rows: &R, policy: &Policy, person: PersonId) -> Result<OwnSegments, R::Error> {
     let attributes = account_of(rows, person)?.attributes;
     let zone = attributes.number(Attribute::Zone).and_then(Zone::from_number);
-    let (mut all, mut after) = (policy.of_person(person), None);
+    let organisation = Segments::organisation(attributes.text(Attribute::Organisation));
+    let (mut all, mut after) = (policy.of_person(person).union(organisation), None);
     if attributes.has(Attribute::Inactive) {
         let retained = former::of(rows, person)?.into_iter().filter(|former| former.is_retained);
         all = retained.fold(all, |all, former| all.union(former.segments(policy)));
@@ -115,7 +117,8 @@ pub fn may_meet<'a, R: Rows>(
     Ok(policy.may_meet(segments_of(rows, policy, one)?, segments_of(rows, policy, other)?, contact))
 }
 
-/// Whether two users may be in a room together. An approval of either user for the whole room replaces a contact.
+/// Whether two users may be in a room together. An approval of either user for the whole room replaces a contact, and
+/// guests of one organisation need none.
 pub fn may_share<R: Rows>(
     rows: &R,
     policy: &Policy,
@@ -126,6 +129,9 @@ pub fn may_share<R: Rows>(
     let meeting = may_meet(rows, policy, pair, now_us)?.meeting;
     if meeting != Meeting::Ask {
         return Ok(!meeting.bars());
+    }
+    if segments_of(rows, policy, pair[0])?.is_same_organisation(segments_of(rows, policy, pair[1])?) {
+        return Ok(true);
     }
     is_approved_for(rows, room, pair, now_us)
 }
@@ -300,7 +306,10 @@ pub fn affected_users<R: Rows>(rows: &R, entry: &RecordEntry) -> Result<Vec<Pers
         Some(MetaAction::Policy(PolicyAction::AllowContact { pair, .. } | PolicyAction::EndContact(pair))) => {
             pair.to_vec()
         }
-        Some(MetaAction::Policy(PolicyAction::AllowInRoom { person, .. })) => vec![person],
+        Some(
+            MetaAction::Policy(PolicyAction::AllowInRoom { person, .. })
+            | MetaAction::Account(AccountAction::Invitation(InvitationAction::SetGuestEnd { person, .. })),
+        ) => vec![person],
         _ => Vec::new(),
     })
 }

@@ -4,8 +4,10 @@ use crate::base::ids::{PersonId, RoomId};
 use crate::base::wire::{CodecError, Reader, Write};
 use crate::crypto::envelope::Envelope;
 use crate::limits::{MAX_ENVELOPE_BYTES, MAX_POLICY_BYTES, MAX_REASON_BYTES, MAX_SUBJECT_BYTES};
+use crate::meta::command::policy::RoomAccess;
 use crate::meta::model::encoding::read_row;
 use crate::meta::model::policy::Policy;
+use crate::model::field::Field;
 use crate::model::policy_head::{HEAD, PolicyHead};
 use crate::stage::Stage;
 use crate::store::dyn_rows::ReadFailed;
@@ -26,6 +28,8 @@ pub struct Contact {
     /// Set if the approval is for all members of this room. The room's id then replaces the second user's id in the
     /// key.
     pub room: Option<RoomId>,
+    /// Whether an approval for a room includes its earlier messages.
+    pub with_history: bool,
 }
 
 /// Converts a room id to the user id that stands for the room in a contact. Ids are random, so it matches no user.
@@ -63,12 +67,16 @@ pub struct ContactRequest {
     pub decided_by: PersonId,
     /// When the request was decided, in microseconds UTC, or 0 while it is open.
     pub decided_us: i64,
+    /// Set if the request is to add the other user to a room.
+    pub room: Option<RoomAccess>,
 }
 
 const VERSION: u8 = 1;
 
 /// The row version of a contact between a user and a room.
 const ROOM_VERSION: u8 = 2;
+/// The row version of such a contact that includes the room's history.
+const HISTORY_VERSION: u8 = 3;
 
 pub(super) fn head(stage: &Stage<'_>) -> Result<PolicyHead, ReadFailed> {
     let row = stage.get(Table::Book, &HEAD)?;
@@ -112,7 +120,11 @@ pub(super) fn contact_key([one, other]: [PersonId; 2]) -> [u8; 32] {
 
 impl Contact {
     pub fn encode(&self) -> Vec<u8> {
-        let mut out = vec![if self.room.is_some() { ROOM_VERSION } else { VERSION }];
+        let mut out = vec![match self.room {
+            Some(_) if self.with_history => HISTORY_VERSION,
+            Some(_) => ROOM_VERSION,
+            None => VERSION,
+        }];
         [self.since_us, self.until_us, self.ended_us].into_iter().for_each(|time_us| out.put_i64(time_us));
         out.put_array(self.by.as_bytes());
         self.room.iter().for_each(|room| out.put_array(room.as_bytes()));
@@ -121,12 +133,13 @@ impl Contact {
 
     pub fn decode(bytes: &[u8]) -> Result<Self, CodecError> {
         let r = &mut Reader::new(bytes, "contact row");
-        let is_room = bytes.first() == Some(&ROOM_VERSION);
-        r.version(if is_room { ROOM_VERSION } else { VERSION })?;
+        let version = bytes.first().copied().filter(|version| matches!(*version, ROOM_VERSION | HISTORY_VERSION));
+        let (is_room, with_history) = (version.is_some(), version == Some(HISTORY_VERSION));
+        r.version(version.unwrap_or(VERSION))?;
         let (since_us, until_us, ended_us) = (r.i64()?, r.i64()?, r.i64()?);
         let by = r.array().map(PersonId::from_bytes)?;
         let room = if is_room { Some(RoomId::from_bytes(r.array()?)) } else { None };
-        let contact = Self { since_us, until_us, ended_us, by, room };
+        let contact = Self { since_us, until_us, ended_us, by, room, with_history };
         r.end()?;
         Ok(contact)
     }
@@ -142,6 +155,7 @@ impl ContactRequest {
         content.put_blob(self.name.as_bytes());
         content.put_blob(self.reason.as_bytes());
         Envelope::clear(content.into()).encode(&mut out);
+        self.room.iter().for_each(|access| access.put(&mut out));
         out
     }
 
@@ -160,7 +174,8 @@ impl ContactRequest {
             let mut inner = Reader::new(&content, "contact request");
             let (name, reason) = (inner.text(MAX_SUBJECT_BYTES)?.to_owned(), inner.text(MAX_REASON_BYTES)?.to_owned());
             inner.end()?;
-            Ok(Self { state, requester, person, name, reason, requested_us, decided_by, decided_us: ended_us })
+            let room = if r.rest().is_empty() { None } else { Some(RoomAccess::read(r)?) };
+            Ok(Self { state, requester, person, name, reason, requested_us, decided_by, decided_us: ended_us, room })
         })
     }
 }

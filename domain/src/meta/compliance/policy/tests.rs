@@ -236,8 +236,12 @@ fn external_users_need_an_approved_unexpired_contact() {
     assert_eq!(world.run(OLGA, OPERATE, outside(CID)), Ok(()));
     assert_eq!(world.meta.view().epoch_of(CID).epoch, 1, "sessions are notified");
     assert_eq!(world.meeting([BEN, CID]), Meeting::Ask);
-    let request =
-        |person, name: &str| PolicyAction::RequestContact { person, name: name.into(), reason: "a deal".into() };
+    let request = |person, name: &str| PolicyAction::RequestContact {
+        person,
+        name: name.into(),
+        reason: "a deal".into(),
+        room: None,
+    };
     assert_eq!(world.run_policy_action(BEN, RuleId::PeopleKeepAccounts, request(CID, "cid")), Ok(()));
     assert_eq!(
         world.run_policy_action(BEN, RuleId::PeopleKeepAccounts, request(PersonId::SYSTEM, "nobody")),

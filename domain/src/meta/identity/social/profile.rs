@@ -124,6 +124,16 @@ pub fn profile_items(actor: PersonId, action: &MetaAction) -> Vec<ProfileItem> {
         {
             one(ProfileField::Bot, attributes.text(Attribute::Name), None)
         }
+        MetaAction::Account(AccountAction::MakeAccount { attributes, .. }) if attributes.has(Attribute::InvitedBy) => {
+            account_names(
+                attributes,
+                &[
+                    (Attribute::Name, "Invited user"),
+                    (Attribute::Email, "Address"),
+                    (Attribute::Organisation, "Organisation"),
+                ],
+            )
+        }
         MetaAction::EnrollPerson { subject, .. } => one(ProfileField::AccountName("New user"), subject, None),
         MetaAction::Account(AccountAction::MakeCredential { kind: CredentialKind::Invitation, attributes, .. })
             if attributes.has(Attribute::Name) && !attributes.has(Attribute::Guest) =>
@@ -131,11 +141,7 @@ pub fn profile_items(actor: PersonId, action: &MetaAction) -> Vec<ProfileItem> {
             one(ProfileField::AccountName("Invited user"), attributes.text(Attribute::Name), None)
         }
         MetaAction::Account(AccountAction::AcceptInvitation { attributes, .. }) => {
-            [(Attribute::Name, "Display name"), (Attribute::UserName, "User name")]
-                .into_iter()
-                .filter(|(attribute, _)| attributes.has(*attribute))
-                .map(|(it, label)| ProfileItem::new(ProfileField::AccountName(label), attributes.text(it), None))
-                .collect()
+            account_names(attributes, &[(Attribute::Name, "Display name"), (Attribute::UserName, "User name")])
         }
         MetaAction::Account(AccountAction::Social(action)) => match action {
             SocialAction::SetAvatar { picture, .. } => one(ProfileField::Avatar, "", Some(picture)),
@@ -150,6 +156,11 @@ pub fn profile_items(actor: PersonId, action: &MetaAction) -> Vec<ProfileItem> {
         }
         _ => Vec::new(),
     }
+}
+
+fn account_names(attributes: &Attributes, labelled: &[(Attribute, &'static str)]) -> Vec<ProfileItem> {
+    let present = labelled.iter().filter(|(attribute, _)| attributes.has(*attribute));
+    present.map(|(it, label)| ProfileItem::new(ProfileField::AccountName(label), attributes.text(*it), None)).collect()
 }
 
 /// Returns the picture that an action replaces or removes, with its author.

@@ -2,6 +2,7 @@
 
 pub(in crate::meta) mod content;
 pub(in crate::meta) mod files;
+pub(in crate::meta) mod guests;
 pub(in crate::meta) mod hook_targets;
 pub(in crate::meta) mod rules;
 pub(in crate::meta) mod second_factor;
@@ -11,7 +12,7 @@ mod tests;
 
 use crate::base::ids::{GroupId, PersonId, RoomId};
 use crate::base::wire::{CodecError, Reader, Write};
-use crate::level::{ACCOUNTS, DRAFTS, HOOKS, LINK_PREVIEWS, SECOND_FACTOR};
+use crate::level::{ACCOUNTS, DRAFTS, GUESTS, HOOKS, LINK_PREVIEWS, SECOND_FACTOR};
 use crate::limits::{
     MAX_COMMON_ROOMS, MAX_CONTENT_RULES, MAX_HOOK_TARGETS, MAX_POLICY_BYTES, MAX_POLICY_GROUPS, MAX_POLICY_PEOPLE,
     MAX_POLICY_RULES, MAX_RULE_NAME_BYTES, MAX_RULE_NOTE_BYTES, MAX_SAMPLING_RULES, MAX_SEGMENTS,
@@ -19,6 +20,7 @@ use crate::limits::{
 use crate::rules::meeting::Meeting;
 use content::{ContentAction, ContentRule, ReviewShare};
 use files::FileRule;
+use guests::GuestRules;
 use hook_targets::HookTarget;
 use rules::{Effect, Rule, RuleIndex, place};
 use second_factor::SecondFactor;
@@ -30,8 +32,8 @@ const CONTACTS_IN_ROOMS: u8 = 1;
 const HAS_HOOK_TARGETS: u8 = 2;
 const HAS_PREVIEW_HOSTS: u8 = 4;
 const FORBIDS_DRAFTS: u8 = 8;
-/// No release has used this flag. The three below it belong to [`SecondFactor`].
-const UNKNOWN_FLAG: u8 = 128;
+/// The guest rules and the source follow the flags. The three flags below this one belong to [`SecondFactor`].
+const HAS_GUESTS_OR_SOURCE: u8 = 128;
 
 /// A named set of groups and users.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
@@ -73,6 +75,16 @@ pub struct PolicySpec {
     pub forbids_drafts: bool,
     /// Who cannot sign in with only a password. Requires feature level 5.
     pub second_factor: SecondFactor,
+    /// Who may invite guests. Requires feature level 5.
+    pub guests: GuestRules,
+    /// The file as its author wrote it, with its comments. It may be empty. Requires feature level 5.
+    pub source: String,
+}
+
+impl PolicySpec {
+    fn has_guests_or_source(&self) -> bool {
+        self.guests != GuestRules::default() || !self.source.is_empty()
+    }
 }
 
 /// A validated policy, with indexes for evaluating it.
@@ -117,6 +129,8 @@ pub enum PolicyError {
     Side,
     #[error("a webhook target or preview host has an invalid host or port, has too many networks, or is listed twice")]
     HookTarget,
+    #[error("the URL for guests must have no path, as in https://partners.example.com")]
+    GuestUrl,
 }
 
 impl Policy {
@@ -154,7 +168,9 @@ impl Policy {
         let is_defined = |side: &Segments| side.named().all(|segment| segment < segments.len());
         let sides = rules.iter().flat_map(|rule| &rule.between).chain(content.iter().flat_map(|rule| &rule.between));
         let sides = sides.chain(shares.iter().map(|share| &share.senders));
-        if !sides.into_iter().all(|side| is_defined(side) && !side.is_empty()) || !is_defined(approvers) {
+        if !sides.into_iter().all(|side| is_defined(side) && !side.is_empty())
+            || !is_defined(&approvers.union(spec.guests.invited_by))
+        {
             return Err(PolicyError::Side);
         }
         if !spec.files.iter().all(|rule| rule.is_valid(segments.len())) {
@@ -162,6 +178,9 @@ impl Policy {
         }
         if !hook_targets::are_valid(&spec.hook_targets) || !hook_targets::are_valid(&spec.preview_hosts) {
             return Err(PolicyError::HookTarget);
+        }
+        if !spec.guests.url.is_empty() && !GuestRules::is_valid_url(&spec.guests.url) {
+            return Err(PolicyError::GuestUrl);
         }
         let (of_group, of_person) = (index(segments, |it| &it.groups), index(segments, |it| &it.people));
         let policy = Self { of_group, of_person, sides: RuleIndex::new(rules), spec };
@@ -188,6 +207,9 @@ impl Policy {
         let rule = |effect| found[place(effect)].and_then(|at| self.spec.rules.get(at));
         if let Some(barrier) = rule(Effect::Barrier) {
             return Verdict { meeting: Meeting::Never, rule: Some(barrier) };
+        }
+        if one.is_other_organisation(other) {
+            return Verdict { meeting: Meeting::Never, rule: None };
         }
         if let Some(open) = rule(Effect::Open) {
             return Verdict { meeting: Meeting::Free, rule: Some(open) };
@@ -245,6 +267,13 @@ impl Policy {
         policy
     }
 
+    /// Returns the policy with the text of its file, unless both together would be too large.
+    #[must_use]
+    pub fn with_source(self, source: &str) -> Self {
+        let spec = PolicySpec { source: source.to_owned(), ..self.spec.clone() };
+        Self::new(spec).unwrap_or(self)
+    }
+
     /// Whether this room is exempt from information barriers.
     pub fn is_common(&self, room: RoomId) -> bool {
         self.spec.common_rooms.contains(&room)
@@ -255,6 +284,7 @@ impl Policy {
         let level = if self.spec.hook_targets.is_empty() { ACCOUNTS } else { HOOKS };
         let level = if self.spec.forbids_drafts { level.max(DRAFTS) } else { level };
         let level = if self.spec.second_factor.flags() == 0 { level } else { level.max(SECOND_FACTOR) };
+        let level = if self.spec.has_guests_or_source() { level.max(GUESTS) } else { level };
         if self.spec.preview_hosts.is_empty() { level } else { level.max(LINK_PREVIEWS) }
     }
 
@@ -273,6 +303,8 @@ impl Policy {
             preview_hosts,
             forbids_drafts,
             second_factor,
+            guests,
+            source,
         } = &self.spec;
         let mut out = vec![VERSION];
         out.put_varint(segments.len() as u64);
@@ -299,6 +331,7 @@ impl Policy {
             | (u8::from(!hook_targets.is_empty()) * HAS_HOOK_TARGETS)
             | (u8::from(*forbids_drafts) * FORBIDS_DRAFTS)
             | second_factor.flags()
+            | (u8::from(self.spec.has_guests_or_source()) * HAS_GUESTS_OR_SOURCE)
             | (u8::from(!preview_hosts.is_empty()) * HAS_PREVIEW_HOSTS);
         // The encoding ends here if all the following fields are empty or unset.
         if !content.is_empty() || !shares.is_empty() || flags != 0 {
@@ -312,6 +345,10 @@ impl Policy {
             out.put_u8(flags);
         }
         // The encoding of feature level 3 ends here.
+        if self.spec.has_guests_or_source() {
+            guests.encode_to(&mut out);
+            out.put_blob(source.as_bytes());
+        }
         hook_targets::encode_counted_to(preview_hosts, &mut out);
         hook_targets::encode_to(hook_targets, &mut out);
         out
@@ -353,12 +390,18 @@ impl Policy {
             spec.shares = (0..count).map(|_| ReviewShare::decode_from(r)).collect::<Result<_, _>>()?;
             if !r.rest().is_empty() {
                 let flags = r.u8()?;
-                if flags == 0 || flags & UNKNOWN_FLAG != 0 {
+                if flags == 0 {
                     return Err(r.malformed());
                 }
                 spec.contacts_in_rooms = flags & CONTACTS_IN_ROOMS != 0;
                 spec.forbids_drafts = flags & FORBIDS_DRAFTS != 0;
                 spec.second_factor = SecondFactor::from_flags(flags);
+                if flags & HAS_GUESTS_OR_SOURCE != 0 {
+                    (spec.guests, spec.source) = (GuestRules::decode_from(r)?, r.text(MAX_POLICY_BYTES)?.to_owned());
+                    if !spec.has_guests_or_source() {
+                        return Err(r.malformed());
+                    }
+                }
                 if flags & HAS_PREVIEW_HOSTS != 0 {
                     spec.preview_hosts = hook_targets::decode_counted_from(r)?;
                 }

@@ -1,6 +1,7 @@
 //! Segments and zones: the only properties of a user that policy rules refer to.
 
 use crate::base::wire::{CodecError, Reader, Write};
+use crate::crypto::hash::sha256;
 
 /// A user's classification. The numbers match `hansard.v1.Zone`.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Default)]
@@ -43,29 +44,61 @@ pub struct Segments {
     named: u128,
     /// One bit per zone, at the position of the zone's number.
     zones: u8,
+    /// For a guest, a hash of their organisation's name, and otherwise 0. It is not part of a policy's encoding.
+    organisation: u64,
 }
 
 impl Segments {
-    pub const NONE: Self = Self { named: 0, zones: 0 };
+    pub const NONE: Self = Self { named: 0, zones: 0, organisation: 0 };
 
     /// All zones. A rule with this side applies to every user.
     pub const EVERYBODY: Self = Self::zone(Zone::Inside).union(Self::zone(Zone::Dmz)).union(Self::zone(Zone::Outside));
 
     /// All zones and all possible segments.
-    pub const ANYBODY: Self = Self { named: u128::MAX, zones: Self::EVERYBODY.zones };
+    pub const ANYBODY: Self = Self { named: u128::MAX, ..Self::EVERYBODY };
 
     /// Returns the set with only the segment at this position in the policy, which must be below 128.
     pub const fn of(segment: usize) -> Self {
-        Self { named: 1 << segment, zones: 0 }
+        Self { named: 1 << segment, ..Self::NONE }
     }
 
     pub const fn zone(zone: Zone) -> Self {
-        Self { named: 0, zones: 1 << zone as u8 }
+        Self { zones: 1 << zone as u8, ..Self::NONE }
+    }
+
+    /// Normalises the name of an organisation. Names that differ only in case or spacing are equal.
+    pub fn organisation_key(name: &str) -> String {
+        name.split_whitespace().collect::<Vec<_>>().join(" ").to_lowercase()
+    }
+
+    /// Returns the set of a guest who is in no segment.
+    pub fn organisation(name: &str) -> Self {
+        let name = Self::organisation_key(name);
+        if name.is_empty() {
+            return Self::NONE;
+        }
+        let hash = sha256(name.as_bytes());
+        Self { organisation: u64::from_be_bytes(std::array::from_fn(|at| hash[at])).max(1), ..Self::NONE }
+    }
+
+    pub const fn has_organisation(self) -> bool {
+        self.organisation != 0
+    }
+
+    /// Whether two users are guests of the same organisation. They need no approval to share a room.
+    pub const fn is_same_organisation(self, other: Self) -> bool {
+        self.has_organisation() && self.organisation == other.organisation
+    }
+
+    /// Whether two users are guests of different organisations. They can never communicate.
+    pub const fn is_other_organisation(self, other: Self) -> bool {
+        self.has_organisation() && other.has_organisation() && self.organisation != other.organisation
     }
 
     #[must_use]
     pub const fn union(self, other: Self) -> Self {
-        Self { named: self.named | other.named, zones: self.zones | other.zones }
+        let organisation = if self.has_organisation() { self.organisation } else { other.organisation };
+        Self { named: self.named | other.named, zones: self.zones | other.zones, organisation }
     }
 
     pub const fn intersects(self, other: Self) -> bool {
@@ -107,6 +140,6 @@ impl Segments {
     pub(super) fn decode_from(r: &mut Reader<'_>) -> Result<Self, CodecError> {
         let (named, zones) = (u128::from_be_bytes(r.array()?), r.u8()?);
         let known = Zone::ALL.into_iter().fold(Self::NONE, |all, zone| all.union(Self::zone(zone)));
-        if zones & !known.zones == 0 { Ok(Self { named, zones }) } else { Err(r.malformed()) }
+        if zones & !known.zones == 0 { Ok(Self { named, zones, ..Self::NONE }) } else { Err(r.malformed()) }
     }
 }

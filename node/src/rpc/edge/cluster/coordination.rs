@@ -38,6 +38,14 @@ pub(crate) async fn take_turn(node: &Node, params: &wire::TakeTurn) -> Result<wi
     Ok(wire::Turn { own: node.routers.turns.take(params, Instant::now()) })
 }
 
+/// Grants or releases the lease on creating a group DM. It only avoids duplicates, so leadership is not confirmed.
+pub(crate) fn lease_group_dm(node: &Node, params: &wire::TakeTurn) -> Result<wire::Turn, Status> {
+    if params.router.len() != 16 || params.what.len() > MAX_TEXT_BYTES {
+        return Err(invalid("the request id must be 16 bytes, and the lease's name must be within its length limit"));
+    }
+    Ok(wire::Turn { own: node.routers.group_dm_leases.take(params, Instant::now()) })
+}
+
 /// Counts a password attempt, and returns how long the caller must wait before the password may be checked.
 pub(crate) async fn count_password_attempt(node: &Node, attempt: &wire::CountGuess) -> Result<wire::Guess, Status> {
     match office::acting_for_meta(&node.member) {

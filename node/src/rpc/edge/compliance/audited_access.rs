@@ -92,6 +92,22 @@ impl<'a> PendingAccess<'a> {
         replicas::read(&self.shard, query).await
     }
 
+    /// Returns a page of the in-scope entries that a user wrote, and the place after which the next page begins.
+    pub(crate) async fn authored(
+        self,
+        wanted: read::audit::Authored,
+        after: Option<read::audit::Place>,
+        limit: usize,
+    ) -> Result<(Vec<read::audit::Place>, Option<read::audit::Place>), Status> {
+        let mut description = format!("the list of entries by {} from {}", wanted.person, timestamp(wanted.from_us));
+        if wanted.until_us != i64::MAX {
+            description += &format!(" until {}", timestamp(wanted.until_us));
+        }
+        let reaches = self.record_reading(None, description).await?;
+        replicas::read(&self.shard, move |rows| read::audit::authored(rows, &reaches, wanted, after, limit).map(Ok))
+            .await
+    }
+
     pub(crate) async fn versions(self, room: RoomId, seq: u64) -> Result<Vec<AuditedEntry>, Status> {
         let reaches = self.record_reading(Some(room), format!("{}{seq}", event::VERSIONS)).await?;
         replicas::read(&self.shard, move |rows| read::audit::shown_versions(rows, room, &reaches, seq)).await

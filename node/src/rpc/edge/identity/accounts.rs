@@ -7,7 +7,7 @@ use hansard_domain::limits::MAX_PAGE;
 use hansard_domain::meta::cluster::failover::OFFICE_REACHABLE;
 use hansard_domain::meta::compliance::approvals::{self, ApprovalAction};
 use hansard_domain::meta::compliance::imports::is_locked_account;
-use hansard_domain::meta::identity::{self, AccountAction, CredentialKind, NotesKind};
+use hansard_domain::meta::identity::{self, AccountAction, CredentialKind, InvitationAction, NotesKind};
 use hansard_domain::meta::{self as domain, Approval, MetaAction, MetaCommand, MetaOutcome};
 use hansard_domain::read::Listing;
 use hansard_domain::{CredentialId, GroupId, Kind, PersonId, Refusal, RequestId};
@@ -47,8 +47,8 @@ use crate::{
 /// words.
 const MAX_SEARCH_CHUNKS: usize = 8;
 
-/// Applies an account change if the caller is authorised. The only change allowed without a principal is accepting an
-/// invitation.
+/// Applies an account change if the caller is authorised. Without a principal, a router can only accept an
+/// invitation, or request a guest's password reset.
 pub(crate) async fn change(
     node: &Arc<Node>,
     principal: Option<Principal>,
@@ -63,15 +63,17 @@ pub(crate) async fn change(
         return Err(status::from_refusal(Refusal::LevelTooLow));
     }
     let caller = match (principal, &action) {
-        (Some(principal), _) => principal.into(),
+        (Some(principal), _) => Some(principal.into()),
         (None, MetaAction::Account(AccountAction::AcceptInvitation { person, .. })) => {
-            hansard_policy::Principal { person: *person, operator: false, provision: false }
+            Some(hansard_policy::Principal { person: *person, operator: false, provision: false })
         }
+        (None, MetaAction::Account(AccountAction::Invitation(InvitationAction::RequestLink { .. }))) => None,
         (None, _) => return Err(no_principal()),
     };
-    let permit = match decide_meta(Some(&caller), action.clone()) {
+    let actor = caller.map_or(PersonId::SYSTEM, |caller| caller.person);
+    let permit = match decide_meta(caller.as_ref(), action.clone()) {
         Ok(permit) => permit,
-        Err(refusal) => return Err(refusals::refuse(node, caller.person, refusal).await),
+        Err(refusal) => return Err(refusals::refuse(node, actor, refusal).await),
     };
     let rule = if failover::targets_reachable_office(&node.member, &replica, &action).await.map_err(reply::reading)? {
         OFFICE_REACHABLE
@@ -92,7 +94,7 @@ pub(crate) async fn change(
         MetaOutcome::Committed { time_us, repeated, .. } => (time_us, repeated),
         MetaOutcome::Refused(refusal) => {
             if is_in_history && refusal.is_final() {
-                profile::note_refused(node, caller.person, request, refusal).await;
+                profile::note_refused(node, actor, request, refusal).await;
             }
             return Err(refusals::recorded(refusal));
         }

@@ -106,10 +106,14 @@ pub(super) async fn note_refused(node: &Arc<Node>, author: PersonId, request: Re
 }
 
 /// Returns whether an action accepts an invitation without publishing the names it carries: the invitation is unknown
-/// or resets a password, so no account is created.
+/// or only resets a password.
 fn ignores_names(rows: &ShardRows, action: &MetaAction) -> Result<bool, StoreError> {
-    let MetaAction::Account(AccountAction::AcceptInvitation { invitation, .. }) = action else { return Ok(false) };
-    Ok(credential(rows, *invitation)?.is_none_or(|found| found.attributes.has(Attribute::Guest)))
+    let MetaAction::Account(AccountAction::AcceptInvitation { invitation, person, .. }) = action else {
+        return Ok(false);
+    };
+    let Some(found) = credential(rows, *invitation)? else { return Ok(true) };
+    // A router names the link's own user only if that user still has to choose a user name, or if there are no names.
+    Ok(found.attributes.id(Attribute::Guest).is_some_and(|guest| guest != *person))
 }
 
 fn automatic(text: String) -> Content {

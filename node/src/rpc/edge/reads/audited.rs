@@ -6,7 +6,7 @@ use hansard_domain::{
     limits::MAX_PAGE,
     read::{
         Quarantined,
-        audit::{AuditedEntry, ConversationRequest, RoomInScope},
+        audit::{AuditedEntry, Authored, ConversationRequest, RoomInScope},
     },
 };
 use hansard_proto::{
@@ -93,6 +93,24 @@ impl Read for v1::ListScopedRoomsRequest {
         };
         let next_page_token = next.map(|room| room.to_string()).unwrap_or_default();
         Ok(v1::ListScopedRoomsResponse { rooms: found.into_iter().map(room).collect(), next_page_token })
+    }
+}
+
+impl Read for v1::ListAuthoredRequest {
+    async fn read(self, cx: &ReadContext<'_>) -> Result<v1::ListAuthoredResponse, Status> {
+        let (person, size) = (fields::person("person", &self.person)?, fields::page_size(self.page_size)? as usize);
+        let from_us = audit_fields::time_us("from", self.from)?;
+        let until_us = if self.until.is_some() { audit_fields::time_us("until", self.until)? } else { i64::MAX };
+        let place = self.page_token.split_once('-').and_then(|(room, seq)| room.parse().ok().zip(seq.parse().ok()));
+        if place.is_none_or(|(_, seq)| seq == u64::MAX) && !self.page_token.is_empty() {
+            return Err(fields::bad_page_token().into());
+        }
+        let (found, next) =
+            pending_access(cx, self.look)?.authored(Authored { person, from_us, until_us }, place, size).await?;
+        Ok(v1::ListAuthoredResponse {
+            messages: found.into_iter().map(|(room, seq)| v1::MessagePlace { room: room.to_string(), seq }).collect(),
+            next_page_token: next.map(|(room, seq)| format!("{room}-{seq}")).unwrap_or_default(),
+        })
     }
 }
 

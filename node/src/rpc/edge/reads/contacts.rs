@@ -71,8 +71,12 @@ pub(crate) async fn contact_requests(
     };
     let mut found = read(cx, all, "contact requests of all users", query).await?;
     if !all {
-        // The requester must not learn whether the requested user exists.
-        found.items.iter_mut().for_each(|(_, request)| request.person = PersonId::SYSTEM);
+        // The requester must not learn whether a user has the requested name.
+        found
+            .items
+            .iter_mut()
+            .filter(|(_, request)| request.room.is_none())
+            .for_each(|(_, request)| request.person = PersonId::SYSTEM);
     }
     Ok(found)
 }

@@ -10,6 +10,7 @@ pub(super) mod batch;
 pub(super) mod contacts;
 mod context;
 mod drafts;
+mod guests;
 mod hooks;
 mod imports;
 mod messages;

@@ -47,6 +47,7 @@ pub(super) fn room(
         posting_restricted: view.posting_restricted,
         awaits_message: view.awaits_message,
         joined_by_import: view.joined_by_import,
+        abandoned: view.abandoned,
     })
 }
 
@@ -72,6 +73,14 @@ impl Read for v1::GetRoomRequest {
             Err(refusal) => Ok(Err(refusal)),
         };
         Ok(v1::GetRoomResponse { room: Some(with_home(cx, cx.room(id, query).await?)) })
+    }
+}
+
+impl Read for v1::GetRoomGroupRequest {
+    async fn read(self, cx: &ReadContext<'_>) -> Result<v1::GetRoomGroupResponse, Status> {
+        let (room, person) = (fields::room(&self.room)?, cx.caller.person);
+        let audience = cx.room(room, move |rows| read::group_links::audience_of(rows, person, room)).await?;
+        Ok(v1::GetRoomGroupResponse { group: audience.map(|audience| audience.to_string()).unwrap_or_default() })
     }
 }
 
