@@ -216,6 +216,10 @@ impl Draft {
                 self.invalid_name(name, "expected the URL of the DMZ routers, such as https://partners.example.com")
             );
         }
+        // Without it, e-mails to guests would link to an internal address.
+        if let Some(name) = guests.invited_by.first().filter(|_| url.is_empty()) {
+            return Err(self.error_at(name.span().start, "also set `url` to the URL of the DMZ routers"));
+        }
         let max_days = guests.max_days.map_or(DEFAULT_GUEST_DAYS, NonZeroU16::get);
         Ok(GuestRules { invited_by: self.side(&guests.invited_by)?, max_days, url: url.to_owned() })
     }
