@@ -17,6 +17,7 @@ use crate::meta;
 use crate::meta::compliance::throttle;
 use crate::model::acknowledgement::{AckQuota, AckRequest, Acknowledgement};
 use crate::model::draft::{CurrentDraft, DraftQuota};
+use crate::model::group_link;
 use crate::model::hook::Hook;
 use crate::model::import::{AuthorSpan, ImportKey, ImportedItem, ImportedRoom};
 use crate::model::link_preview::PreviewRow;
@@ -36,9 +37,9 @@ use crate::store::rows::Table;
 
 pub const EVENT_KEY_BYTES: usize = 24;
 
-/// Decodes a row's value in its table's format, and encodes it again. `key` is used for [`Table::Book`] and
-/// [`Table::Imported`], and for [`Table::Event`], where it must have [`EVENT_KEY_BYTES`] bytes. Values without a format
-/// are returned unchanged.
+/// Decodes a row's value in its table's format, and encodes it again. `key` is used for [`Table::Book`],
+/// [`Table::Keeping`] and [`Table::Imported`], and for [`Table::Event`], where it must have [`EVENT_KEY_BYTES`] bytes.
+/// Values without a format are returned unchanged.
 pub fn row(table: Table, key: &[u8], bytes: &Bytes) -> Result<Vec<u8>, CodecError> {
     Ok(match table {
         Table::Head => {
@@ -143,6 +144,7 @@ pub fn row(table: Table, key: &[u8], bytes: &Bytes) -> Result<Vec<u8>, CodecErro
         | Table::EverRevoked
         | Table::ContentKey => bytes.to_vec(),
         Table::Rescue | Table::RescuedShard | Table::RescueCount => meta::failover_row(table, bytes)?,
+        Table::Keeping if key == group_link::KEY => Vec::<group_link::GroupLink>::decode(bytes)?.encode(),
         Table::Stopped => throttle::SendBlock::decode(bytes)?.encode(),
         Table::Book | Table::Contact | Table::ContactAsk => meta::policy_row(table, key, bytes)?,
         _ => meta::row(table, bytes)?,

@@ -6,7 +6,6 @@ use crate::base::refusal::Refusal;
 use crate::limits::MAX_GROUP_ROOMS;
 use crate::model::content::Content;
 use crate::model::group_link::{Audience, GroupLink, KEY};
-use crate::model::room::Role;
 use crate::model::row::Row;
 use crate::proposal::command::Action;
 use crate::stage::{MemberAt, RoomAt, Stage};
@@ -66,8 +65,9 @@ pub(super) fn follow(
     if matches!(allowed.command.action, Action::RemoveByGroup { .. }) {
         return Ok(remove::apply(stage, allowed, room, subject));
     }
-    let draft = Draft { person: Some(subject.person()), role: Some(Role::Member), ..Draft::default() };
+    let role = join::role_on_entry(stage, room, subject);
+    let draft = Draft { person: Some(subject.person()), role: Some(role), ..Draft::default() };
     let done = add_entry(stage, allowed, Kind::Invited, room, draft);
-    join::admit(stage, allowed, room, subject, Role::Member);
+    join::admit(stage, allowed, room, subject, role);
     Ok(done)
 }

@@ -12,18 +12,23 @@ pub(super) fn apply(stage: &mut Stage<'_>, allowed: &Allowed<'_>, room: RoomAt, 
     if stage.member(actor).is_some_and(Member::is_current) {
         return hide::undo(stage, allowed, room, actor);
     }
-    let role = match stage.member(actor) {
+    let role = role_on_entry(stage, room, actor);
+    let draft = Draft { role: Some(role), ..Draft::default() };
+    let done = add_entry(stage, allowed, Kind::Joined, room, draft);
+    admit(stage, allowed, room, actor, role);
+    done
+}
+
+/// Returns the role of a user who joins a room, or whom its group adds.
+pub(super) fn role_on_entry(stage: &Stage<'_>, room: RoomAt, user: MemberAt) -> Role {
+    match stage.member(user) {
         // A room needs an owner, so the first user to join an empty room becomes one.
         _ if stage.room(room).is_some_and(|room| room.members == 0) => Role::Owner,
         Some(Member { invited: Some(role), .. }) => *role,
         // A guest who leaves and rejoins is still a guest.
         Some(member) if member.role == Role::Guest => Role::Guest,
         _ => Role::Member,
-    };
-    let draft = Draft { role: Some(role), ..Draft::default() };
-    let done = add_entry(stage, allowed, Kind::Joined, room, draft);
-    admit(stage, allowed, room, actor, role);
-    done
+    }
 }
 
 /// Adds a member as of the room's newest entry. The member can read the history of a public room, or the shared history

@@ -5,6 +5,7 @@ use super::{MAX_VISITED_ROWS, ScopedReader, views};
 use crate::audit_log::event::EventRow;
 use crate::base::ids::{PersonId, RoomId};
 use crate::base::kind::Kind;
+use crate::limits::MAX_PAGE;
 use crate::lookup::listing::ids_after;
 use crate::lookup::{entry_index, events};
 use crate::meta::compliance::audit::ResolvedExtent;
@@ -41,7 +42,7 @@ pub fn authored<R: Rows>(
     after: Option<Place>,
     limit: usize,
 ) -> Result<(Vec<Place>, Option<Place>), R::Error> {
-    let (mut found, mut visited) = (Vec::new(), 0);
+    let (mut found, mut visited, limit) = (Vec::new(), 0, limit.clamp(1, MAX_PAGE));
     let mut next = if after.is_some() { after } else { next_room(rows, wanted.person, None)? };
     while let Some((room, last_seq)) = next.filter(|_| found.len() < limit && visited < MAX_VISITED_ROWS) {
         visited += ROWS_PER_ROOM;
@@ -51,16 +52,22 @@ pub fn authored<R: Rows>(
             let is_ordered = imported::room(rows, room)?.is_none();
             let earlier =
                 if is_ordered { head_at(rows, room, state.head, wanted.from_us.saturating_sub(1))? } else { 0 };
-            entry_index::visit_user(rows, room, wanted.person, last_seq.max(earlier) + 1, &mut |seq, row| {
-                if is_ordered && row.time_us >= wanted.until_us {
-                    return false;
-                }
-                visited += 1;
-                candidates.extend(wanted.includes(&row).then_some((seq, row)));
-                stopped =
-                    (found.len() + candidates.len() >= limit || visited >= MAX_VISITED_ROWS).then_some((room, seq));
-                stopped.is_none()
-            })?;
+            entry_index::visit_user(
+                rows,
+                room,
+                wanted.person,
+                last_seq.max(earlier).saturating_add(1),
+                &mut |seq, row| {
+                    if is_ordered && row.time_us >= wanted.until_us {
+                        return false;
+                    }
+                    visited += 1;
+                    candidates.extend(wanted.includes(&row).then_some((seq, row)));
+                    stopped =
+                        (found.len() + candidates.len() >= limit || visited >= MAX_VISITED_ROWS).then_some((room, seq));
+                    stopped.is_none()
+                },
+            )?;
         }
         let reader = ScopedReader { rows, room, views: &views, at_us: i64::MAX, as_written: true };
         for (seq, row) in candidates {
