@@ -132,7 +132,7 @@ impl ProfileEntry {
             }
             // These names identify another user, who keeps them when the inviter's profile is erased.
             MetaAction::Account(AccountAction::MakeAccount { attributes, .. })
-                if attributes.has(Attribute::InvitedBy) =>
+                if attributes.has(Attribute::InvitedBy) && header.refused.is_none() =>
             {
                 return None;
             }

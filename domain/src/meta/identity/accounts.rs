@@ -238,18 +238,20 @@ pub(in crate::meta) fn change(cx: &mut Cx<'_, '_>, person: PersonId, revision: u
 }
 
 /// Returns the changes that end a sponsor's or an inviter's say. A sponsor must not undo what an operator or a directory
-/// has decided, and an invitation must not go to another address.
+/// has decided, and an invitation must neither go to another address nor lead a guest into an employee's account.
 fn inviter_overruled(cx: &Cx<'_, '_>, before: &Attributes, after: &Attributes, changes: &Attributes) -> Attributes {
     let is_changed = |attribute| before.get(attribute) != after.get(attribute);
-    let is_locked = cx.actor != PersonId::SYSTEM && (changes.has(Attribute::Inactive) || changes.has(Attribute::Cut));
+    let is_expiry = cx.actor == PersonId::SYSTEM && expiry::is_expired(before, cx.time_us);
+    let is_locked = changes.has(Attribute::Cut) || (changes.has(Attribute::Inactive) && !is_expiry);
+    let moves_inside = is_changed(Attribute::Zone) && before.number(Attribute::Zone) == Some(Zone::Outside as i64);
     let mut ended = Attributes::default();
     if is_locked || is_changed(Attribute::Zone) || is_changed(Attribute::Ends) {
         ended.set(Attribute::Sponsor, []);
     }
-    if is_changed(Attribute::Zone) && before.number(Attribute::Zone) == Some(Zone::Outside as i64) {
+    if moves_inside {
         ended.set(Attribute::Organisation, []);
     }
-    if is_changed(Attribute::Email) || is_changed(Attribute::Zone) {
+    if is_changed(Attribute::Email) || moves_inside {
         ended.set(Attribute::InvitedBy, []);
     }
     ended
@@ -313,7 +315,9 @@ pub(in crate::meta) fn link(cx: &mut Cx<'_, '_>, person: PersonId, issuer: &str,
                 Attributes::default().with(Attribute::Inactive, [1]).with(Attribute::Joined, person.as_bytes());
             put(cx, other, &other_account, &merged)?;
             if other_account.revision > 0 {
-                put(cx, person, &own, &own.attributes.changed(&other_account.attributes))?;
+                // Neither account's sponsor or inviter has a say over the other account.
+                let ended = Attributes::default().with(Attribute::Sponsor, []).with(Attribute::InvitedBy, []);
+                put(cx, person, &own, &own.attributes.changed(&other_account.attributes).changed(&ended))?;
             }
             if other_account.attributes.has(Attribute::Operator) {
                 approvals::rename_operator(cx.stage, other, person)?;
@@ -326,6 +330,11 @@ pub(in crate::meta) fn link(cx: &mut Cx<'_, '_>, person: PersonId, issuer: &str,
     if cx.actor == PersonId::SYSTEM {
         // The cluster links a subject when the user signs in with it.
         directory_token::record_first_sign_in(cx, person)?;
+    }
+    // The subject's holder can now use the account, so its invitation must not admit anyone else.
+    let linked = account(cx.stage, person)?;
+    if linked.attributes.has(Attribute::InvitedBy) {
+        directory_token::amend(cx, person, linked, &Attributes::default().with(Attribute::InvitedBy, []));
     }
     enrolment::link(cx.stage, person, issuer, subject);
     Ok(Ok(()))

@@ -269,6 +269,8 @@ pub(in crate::meta) fn accept(
     if operator && let Err(refusal) = approvals::check_capacity(cx.stage)? {
         return Ok(Err(refusal));
     }
+    // A password is useless without a user name, so a reset sets one if it is missing.
+    let mut added_name = None;
     let guest = match found.attributes.id(Attribute::Guest) {
         Some(guest) => {
             let guest_attributes = account(cx.stage, guest)?.attributes;
@@ -282,11 +284,12 @@ pub(in crate::meta) fn accept(
             if found.person != PersonId::SYSTEM && is_privileged(cx, guest, &guest_attributes)? {
                 return Ok(Err(Refusal::IsOperator));
             }
-            if guest == person
-                && cx.level >= GUESTS
-                && let Err(refusal) = add_user_name(cx, guest, attributes)?
-            {
-                return Ok(Err(refusal));
+            if guest == person && cx.level >= GUESTS && !guest_attributes.has(Attribute::UserName) {
+                let chosen = attributes.only(&[Attribute::UserName]);
+                if let Err(refusal) = check_user_name(cx, guest, &chosen)? {
+                    return Ok(Err(refusal));
+                }
+                added_name = Some(chosen);
             }
             guest
         }
@@ -328,6 +331,10 @@ pub(in crate::meta) fn accept(
             return Ok(Err(refusal));
         }
     }
+    if let Some(chosen) = added_name {
+        let before = account(cx.stage, guest)?;
+        account_index::put(cx, guest, &before, &before.attributes.changed(&chosen))?;
+    }
     if guest != person {
         // Link the invitation to the existing user, so that a lookup by invitation works as it does for new users.
         enrolment::link(cx.stage, guest, OWN_ISSUER, &invitation.to_string());
@@ -339,20 +346,11 @@ pub(in crate::meta) fn accept(
     if operator { roles::invited_operator(cx, found.person, guest) } else { Ok(Ok(())) }
 }
 
-/// Sets the user name of an account that has none, without which its password would be useless.
-fn add_user_name(cx: &mut Cx<'_, '_>, person: PersonId, chosen: &Attributes) -> Checked {
-    let (before, chosen) = (account(cx.stage, person)?, chosen.only(&[Attribute::UserName]));
-    if before.attributes.has(Attribute::UserName) {
-        return Ok(Ok(()));
-    }
+fn check_user_name(cx: &Cx<'_, '_>, person: PersonId, chosen: &Attributes) -> Checked {
     if !chosen.has(Attribute::UserName) || !chosen.is_valid(&[Attribute::UserName]) {
         return Ok(Err(Refusal::InvalidContent));
     }
-    let after = before.attributes.changed(&chosen);
-    if let Err(refusal) = account_index::check_unique(cx.stage, person, &after)? {
-        return Ok(Err(refusal));
-    }
-    account_index::put(cx, person, &before, &after).map(Ok)
+    account_index::check_unique(cx.stage, person, chosen)
 }
 
 /// Records that the credential was used today.

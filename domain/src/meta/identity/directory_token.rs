@@ -134,7 +134,8 @@ pub(in crate::meta) fn sign_out(cx: &mut Cx<'_, '_>, person: PersonId) -> Checke
 /// Applies an approved lockout: deactivates the account and revokes its tokens.
 pub(in crate::meta) fn lock_out(cx: &mut Cx<'_, '_>, person: PersonId) -> Checked {
     let current = account(cx.stage, person)?;
-    let deactivated = current.attributes.clone().with(Attribute::Inactive, [1]);
+    let deactivated =
+        current.attributes.changed(&Attributes::default().with(Attribute::Inactive, [1]).with(Attribute::Sponsor, []));
     account_index::put(cx, person, &current, &deactivated)?;
     withdrawal::follow_change(cx, person, &current.attributes, &deactivated)?;
     revoke(cx.stage, cx.view, person, 0, cx.time_us)

@@ -10,7 +10,7 @@ use crate::rules::rule_id::RuleId;
 use crate::store::keys;
 use crate::store::rows::{Rows, Table, expect_intact};
 
-fn is_expired(account: &Attributes, now_us: i64) -> bool {
+pub(super) fn is_expired(account: &Attributes, now_us: i64) -> bool {
     account.number(Attribute::Ends).is_some_and(|ends_us| ends_us <= now_us)
 }
 

@@ -34,7 +34,8 @@ pub(in crate::meta) fn create(
     let is_guest = cx.rule == RuleId::SponsorsInvite.number();
     let required = if is_guest { [EMPLOYEE, GUEST].concat() } else { EMPLOYEE.to_vec() };
     let is_complete = attributes.is_valid(&required) && required.iter().all(|attribute| attributes.has(*attribute));
-    if !is_complete || issuer != OWN_ISSUER || attributes.id(Attribute::InvitedBy) != Some(cx.actor) {
+    let can_enrol = issuer == OWN_ISSUER && !subject.is_empty() && person != PersonId::SYSTEM;
+    if !is_complete || !can_enrol || attributes.id(Attribute::InvitedBy) != Some(cx.actor) {
         return Ok(Err(Refusal::InvalidContent));
     }
     if let Err(refusal) = if is_guest { check_new_guest(cx, attributes)? } else { check_operator(cx)? } {
@@ -75,12 +76,23 @@ fn check_new_guest(cx: &Cx<'_, '_>, guest: &Attributes) -> Checked {
         Refusal::NotSponsor
     } else if !cx.view.policy.spec().guests.allows_end(ends_us, cx.time_us) {
         Refusal::GuestEndInvalid
-    } else if invitees::count_invited(cx, cx.actor)? >= MAX_SPONSORED_GUESTS {
+    } else if is_at_limit(cx)? {
         Refusal::TooMany
     } else {
         return Ok(Ok(()));
     };
     Ok(Err(refusal))
+}
+
+/// Whether the actor sponsors as many guests as they may. The employees whom an operator has invited do not count.
+fn is_at_limit(cx: &Cx<'_, '_>) -> Result<bool, ReadFailed> {
+    let (invited, mut guests) = (invitees::invited_in_stage(cx, cx.actor)?, 0);
+    if invited.len() >= MAX_SPONSORED_GUESTS {
+        for person in invited {
+            guests += usize::from(account(cx.stage, person)?.attributes.id(Attribute::Sponsor) == Some(cx.actor));
+        }
+    }
+    Ok(guests >= MAX_SPONSORED_GUESTS)
 }
 
 /// Whether the policy lets an active employee invite guests.

@@ -16,9 +16,9 @@ pub fn invited_by<R: Rows>(rows: &R, inviter: PersonId) -> Result<Vec<PersonId>,
     Ok(linked(rows, row_kind::INVITED, inviter)?.into_iter().collect())
 }
 
-/// Counts the users whom a user has invited, including uncommitted changes.
-pub(super) fn count_invited(cx: &Cx<'_, '_>, inviter: PersonId) -> Result<usize, ReadFailed> {
-    Ok(linked_in_stage(cx.stage, row_kind::INVITED, inviter)?.len())
+/// Like [`invited_by`], including uncommitted changes.
+pub(super) fn invited_in_stage(cx: &Cx<'_, '_>, inviter: PersonId) -> Result<Vec<PersonId>, ReadFailed> {
+    Ok(linked_in_stage(cx.stage, row_kind::INVITED, inviter)?.into_iter().collect())
 }
 
 pub(super) fn record_inviter(cx: &mut Cx<'_, '_>, inviter: PersonId, person: PersonId) {
@@ -41,12 +41,16 @@ pub(super) fn void_earlier_links(cx: &mut Cx<'_, '_>, person: PersonId) -> Resul
     Ok(())
 }
 
-/// Whether a credential is a reset link to an account that was deactivated after the link was issued.
+/// Whether a credential is a link to an account that was deactivated after the link was issued, or whose inviter was.
 pub(super) fn is_void<V: AsRef<[u8]>, E>(
     link: &Credential,
-    get: impl FnOnce(Table, &[u8]) -> Result<Option<V>, E>,
+    get: impl Fn(Table, &[u8]) -> Result<Option<V>, E>,
 ) -> Result<bool, E> {
-    let Some(person) = link.attributes.id(Attribute::Guest) else { return Ok(false) };
-    let row = get(Table::Keeping, &key(row_kind::DEACTIVATED, person.as_bytes()))?;
-    Ok(row.is_some_and(|row| link.created_us <= expect_intact(decode::<i64>(row.as_ref()), Table::Keeping)))
+    for person in [Attribute::Guest, Attribute::InvitedBy].into_iter().filter_map(|it| link.attributes.id(it)) {
+        let row = get(Table::Keeping, &key(row_kind::DEACTIVATED, person.as_bytes()))?;
+        if row.is_some_and(|row| link.created_us <= expect_intact(decode::<i64>(row.as_ref()), Table::Keeping)) {
+            return Ok(true);
+        }
+    }
+    Ok(false)
 }

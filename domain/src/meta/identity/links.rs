@@ -4,22 +4,23 @@
 use bytes::Bytes;
 
 use super::social::profile;
-use super::{credentials, directory_token, invited, roles, withdrawal};
+use super::{credentials, directory_token, invited, invitees, roles, withdrawal};
 use crate::base::ids::{CredentialId, PersonId};
 use crate::base::refusal::Refusal;
 use crate::limits::{INVITATION_LIFE_S, LINK_MAIL_PAUSE_US, MAX_DATA_BYTES, RESET_LIFE_US};
 use crate::meta::context::{Checked, Cx};
 use crate::meta::model::account::Account;
 use crate::meta::model::attributes::{Attribute, Attributes};
-use crate::meta::model::credential::{Credential, CredentialKind, id_of_hash, password_id};
+use crate::meta::model::credential::{Credential, CredentialKind, OWN_ISSUER, id_of_hash, password_id};
 use crate::meta::model::encoding::encode;
 use crate::meta::model::policy::segments::Zone;
 use crate::meta::rows::account_index;
 use crate::meta::rows::audit_keys::{key, row_kind};
+use crate::meta::rows::encoding::decode_person;
 use crate::meta::rows::users::{account, account_of, credential};
 use crate::store::dyn_rows::ReadFailed;
 use crate::store::keys;
-use crate::store::rows::{Rows, Table};
+use crate::store::rows::{Rows, Table, expect_intact};
 
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum LinkPurpose {
@@ -59,16 +60,22 @@ fn was_requested_within(account: &Attributes, period_us: i64, now_us: i64) -> bo
     account.number(Attribute::LinkRequested).is_some_and(|at_us| now_us - at_us < period_us)
 }
 
-/// Whether a request for a guest's password reset would succeed now.
+/// Whether an account's attributes allow a request for a guest's password reset now.
 pub fn may_request_reset(account: &Account, now_us: i64) -> bool {
     may_reset(account) && !was_requested_within(&account.attributes, LINK_MAIL_PAUSE_US, now_us)
+}
+
+/// Whether the cluster has created the account. A password must not let any other user bypass their identity provider.
+fn is_local(cx: &Cx<'_, '_>, person: PersonId) -> Result<bool, ReadFailed> {
+    let row = cx.stage.get(Table::Person, person.as_bytes())?;
+    Ok(row.is_some_and(|row| expect_intact(decode_person(&row), Table::Person).0 == OWN_ISSUER))
 }
 
 /// Checks that the account can have a link now.
 fn check_account(cx: &Cx<'_, '_>, person: PersonId, target: &Account) -> Checked {
     let is_allowed = match LinkPurpose::of(&target.attributes) {
         LinkPurpose::Invitation => invited::is_inviter_entitled(cx, &target.attributes)?,
-        LinkPurpose::PasswordReset => may_reset(target),
+        LinkPurpose::PasswordReset => may_reset(target) && is_local(cx, person)?,
     };
     Ok(if target.attributes.has(Attribute::Inactive) {
         Err(Refusal::PersonInactive)
@@ -166,6 +173,7 @@ pub(in crate::meta) fn accept(cx: &mut Cx<'_, '_>, link: &Credential, names: &At
     if link.expires_s() <= cx.time_us.div_euclid(1_000_000)
         || cx.actor != person
         || link.attributes.id(Attribute::InvitedBy) != Some(inviter.unwrap_or(PersonId::SYSTEM))
+        || invitees::is_void(link, |table, key| cx.stage.get(table, key))?
         || check_account(cx, person, &before)?.is_err()
     {
         return Ok(Err(Refusal::CredentialUnknown));
@@ -177,7 +185,9 @@ pub(in crate::meta) fn accept(cx: &mut Cx<'_, '_>, link: &Credential, names: &At
     if inviter.is_some() {
         let mut changes = names.only(&[Attribute::UserName]).with(Attribute::InvitedBy, []);
         changes.set(Attribute::LinkRequested, []);
-        if link.attributes.has(Attribute::LinkRequested) {
+        // A guest has now confirmed their address. An operator may have forwarded an employee's link from a mailbox of
+        // their own, so they still need a second approval to reset that password.
+        if link.attributes.has(Attribute::LinkRequested) && before.attributes.has(Attribute::Organisation) {
             changes.set(Attribute::EmailBy, []);
         }
         let mut after = before.attributes.changed(&changes);
