@@ -71,3 +71,6 @@ pub(super) fn follow(
     join::admit(stage, allowed, room, subject, role);
     Ok(done)
 }
+
+#[cfg(test)]
+mod tests;

@@ -173,7 +173,7 @@ mod tests {
     use super::*;
     use crate::read::{followed_threads, inbox, mentions, unread};
     use crate::testkit::{ANN, BOB, CID, ROOM, World};
-    use crate::{Action, Role};
+    use crate::{Action, Role, Visibility};
 
     fn replies(world: &World, person: PersonId) -> Vec<u64> {
         inbox(&world.rows, person, None, 9, true).unwrap().items.iter().map(|reply| reply.entry.seq).collect()
@@ -224,5 +224,45 @@ mod tests {
         assert_eq!([ANN, CID].map(|person| replies(&world, person)), [vec![last], vec![]]);
         world.act_at_level_3(ANN, Action::Remove { room: ROOM, person: BOB }).unwrap();
         assert_eq!(listed(&world, BOB), []);
+    }
+
+    const FOLLOW: Action = Action::FollowThread { room: ROOM, target: 2, stop: false };
+
+    /// Returns a public room in which Ann has started a thread at seq 2, and the other users who follow that thread.
+    fn with_followers(level: u64, count: usize) -> (World, Vec<PersonId>) {
+        let mut world = World::with_room(Visibility::Public);
+        assert_eq!(world.say(ANN, "when?"), Ok(2));
+        let users: Vec<_> = (1..=count as u128).map(|number| PersonId::from_bytes(number.to_be_bytes())).collect();
+        for user in &users {
+            for action in [Action::Join { room: ROOM }, FOLLOW] {
+                world.run_at(level, *user, action, &Content::default()).unwrap();
+            }
+        }
+        (world, users)
+    }
+
+    #[test]
+    fn full_thread_keeps_its_followers_and_refuses_another() {
+        let (mut world, users) = with_followers(KEPT_FOLLOWERS, MAX_THREAD_FOLLOWERS - 1);
+        let act = |world: &mut World, user, action| world.run_at(KEPT_FOLLOWERS, user, action, &Content::default());
+        act(&mut world, BOB, Action::Join { room: ROOM }).unwrap();
+        assert_eq!([BOB, users[0]].map(|user| act(&mut world, user, FOLLOW)), [Err(Refusal::TooManyFollowers), Ok(2)]);
+        world.reload();
+        let reply = Action::Reply { room: ROOM, target: 2 };
+        let seq = world.run_at(KEPT_FOLLOWERS, BOB, reply, &Content::text("now")).unwrap();
+        assert!(users.iter().chain([&ANN]).all(|user| replies(&world, *user) == [seq]));
+        assert!(followed_threads(&world.rows, BOB, None, 9).unwrap().items.is_empty());
+
+        act(&mut world, ANN, Action::FollowThread { room: ROOM, target: 2, stop: true }).unwrap();
+        assert_eq!(act(&mut world, BOB, FOLLOW), Ok(2));
+    }
+
+    // Promise rolling-upgrades.
+    #[test]
+    fn new_follower_replaces_the_oldest_below_level_5() {
+        let (mut world, users) = with_followers(KEPT_FOLLOWERS - 1, MAX_PARTICIPANTS + 1);
+        let reply = Action::Reply { room: ROOM, target: 2 };
+        let seq = world.run_at(KEPT_FOLLOWERS - 1, ANN, reply, &Content::text("now")).unwrap();
+        assert_eq!([users[0], users[1]].map(|user| replies(&world, user)), [vec![], vec![seq]]);
     }
 }

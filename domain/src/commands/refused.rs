@@ -51,11 +51,15 @@ mod tests {
     use crate::base::kind::Kind;
     use crate::base::refusal::Refusal;
     use crate::crypto::envelope::Body;
+    use crate::level::STORED_REFUSALS;
     use crate::lookup::leaf::leaf;
     use crate::model::content::Content;
     use crate::model::room::Visibility;
+    use crate::proposal::batch::Batch;
     use crate::proposal::command::{Action, Command};
     use crate::proposal::outcome::Outcome;
+    use crate::read::first_outcome;
+    use crate::rules::rule_id::{COUNTED_REFUSAL, RuleId};
     use crate::testkit::{ANN, BOB, ROOM, SHARD, World, command};
 
     #[test]
@@ -100,5 +104,45 @@ mod tests {
         let expected = RefusedCount { action: 0, reason: 1, count: 40, first_us: 10, last_us: 20 };
         assert_eq!((entry.header.refused, entry.header.actor), (Some(expected), BOB));
         world.reload();
+    }
+
+    fn counted_message(rule: u16) -> Command {
+        let send = command(77, BOB, Action::SendMessage { room: ROOM }, &Content::text("let me in"));
+        Command { level: STORED_REFUSALS, rule: rule | COUNTED_REFUSAL, ..send }
+    }
+
+    // Promise retries-are-safe: The proposer finds the outcome, so it neither counts a retry nor permits it.
+    #[test]
+    fn counted_refusal_is_remembered_without_an_entry() {
+        let (mut world, send) = (World::with_room(Visibility::Public), counted_message(0));
+        let (batch, refused) = (Batch { commands: vec![send.clone()] }, Outcome::Refused(Refusal::NotMember));
+        assert_eq!(Batch::decode(&batch.encode()).as_ref(), Ok(&batch));
+        assert_eq!(world.apply(batch.commands), [refused]);
+        assert_eq!(leaf(&world.rows, SHARD, 1), Ok(None));
+        world.reload();
+        assert_eq!(first_outcome(&world.rows, &send), Ok(Some(refused)));
+        assert_eq!(world.act(BOB, Action::Join { room: ROOM }), Ok(2));
+        let reused = Command { action: Action::Leave { room: ROOM }, ..send.clone() };
+        let retry = Command { rule: RuleId::MembersSpeak.number(), ..send };
+        assert_eq!(world.apply(vec![retry, reused]), [refused, Outcome::Refused(Refusal::RequestReused)]);
+        assert_eq!(leaf(&world.rows, SHARD, 2), Ok(None));
+    }
+
+    #[test]
+    fn counted_refusal_keeps_the_reason_that_its_rule_carries() {
+        let mut world = World::with_room(Visibility::Public);
+        assert_eq!(world.act(BOB, Action::Join { room: ROOM }), Ok(2));
+        let send = counted_message(RuleId::ThrottleBlocks.number());
+        assert_eq!(world.apply(vec![send]), [Outcome::Refused(Refusal::SendingStopped)]);
+    }
+
+    // Promise all-is-recorded.
+    #[test]
+    fn counted_command_that_apply_allows_has_an_entry() {
+        let mut world = World::with_room(Visibility::Public);
+        assert_eq!(world.act(BOB, Action::Join { room: ROOM }), Ok(2));
+        assert!(matches!(world.apply(vec![counted_message(0)])[0], Outcome::Committed { seq: 3, .. }));
+        let Ok(Some(entry)) = leaf(&world.rows, SHARD, 2) else { panic!("an entry") };
+        assert_eq!(entry.header.rule, RuleId::MembersSpeak.number());
     }
 }

@@ -1,5 +1,7 @@
 //! A bootstrapped `meta` with a few users, for the identity and compliance tests.
 
+pub(super) mod guests;
+
 use super::command::account::AccountAction;
 use super::command::{MetaAction, MetaBatch, MetaCommand};
 use super::identity::read::person;

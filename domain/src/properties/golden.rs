@@ -236,6 +236,7 @@ pub(super) const LOST_SHARD_REFUSALS: std::ops::RangeInclusive<u16> = 249..=250;
 pub(crate) const HOOK_REFUSALS: std::ops::RangeInclusive<u16> = 210..=215;
 pub(crate) const DRAFT_REFUSALS: std::ops::RangeInclusive<u16> = 230..=232;
 pub(super) const IMPORT_REFUSALS: std::ops::RangeInclusive<u16> = 233..=244;
+pub(crate) const GUEST_REFUSALS: std::ops::RangeInclusive<u16> = 251..=255;
 
 /// Returns the encoding of the refusals whose numbers `selects` accepts.
 pub(crate) fn refusal_lines(selects: impl Fn(u16) -> bool) -> Vec<(String, Vec<u8>)> {
@@ -245,8 +246,15 @@ pub(crate) fn refusal_lines(selects: impl Fn(u16) -> bool) -> Vec<(String, Vec<u
 
 #[test]
 fn outcomes_match_golden_file() {
-    let elsewhere =
-        [SHARD_REFUSALS, LOST_SHARD_REFUSALS, LAYOUT_REFUSALS, HOOK_REFUSALS, DRAFT_REFUSALS, IMPORT_REFUSALS];
+    let elsewhere = [
+        SHARD_REFUSALS,
+        LOST_SHARD_REFUSALS,
+        LAYOUT_REFUSALS,
+        HOOK_REFUSALS,
+        DRAFT_REFUSALS,
+        IMPORT_REFUSALS,
+        GUEST_REFUSALS,
+    ];
     let mut lines = refusal_lines(|number| elsewhere.iter().all(|numbers| !numbers.contains(&number)));
     for repeated in [false, true] {
         let outcome = Outcome::Committed { seq: 300, time_us: 1_700_000_000_000_000, repeated };

@@ -222,3 +222,24 @@ pub(super) fn group_of<R: Rows>(
 pub(super) fn content_at<R: Rows>(rows: &R, room: RoomId, seq: u64) -> Result<Content, R::Error> {
     Ok(super::event(rows, room, seq)?.as_ref().map(labels::content).unwrap_or_default())
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::testkit::{ANN, BOB, ROOM, World, named};
+    use crate::{Action, Content};
+
+    #[test]
+    fn only_a_group_dm_that_all_others_have_left_is_abandoned() {
+        for (visibility, content) in [(Visibility::Group, Content::default()), (Visibility::Private, named("room"))] {
+            let mut world = World::empty();
+            let is_abandoned = |world: &World| room_view(&world.rows, ANN, ROOM).unwrap().unwrap().abandoned;
+            world.run_at(3, ANN, Action::CreateRoom { room: ROOM, visibility, peer: None }, &content).unwrap();
+            assert!(!is_abandoned(&world), "these are Ann's notes");
+            world.act_at_level_3(ANN, Action::Invite { room: ROOM, person: BOB, role: Role::Member }).unwrap();
+            assert!(!is_abandoned(&world));
+            world.act_at_level_3(BOB, Action::Leave { room: ROOM }).unwrap();
+            assert_eq!(is_abandoned(&world), visibility == Visibility::Group);
+        }
+    }
+}

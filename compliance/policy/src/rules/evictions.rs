@@ -136,4 +136,19 @@ mod tests {
         );
         assert_eq!(members_to_evict(&policy.with_contacts_in_rooms(), people, approved), Ok(vec![engineer]));
     }
+
+    // Promise barriers-hold.
+    #[test]
+    fn guest_of_another_organisation_is_evicted_despite_an_approval() {
+        let guest = |number: u8, organisation: &str| RoomMember {
+            person: PersonId::from_bytes([number; 16]),
+            role: Role::Guest,
+            since: number.into(),
+            segments: Segments::zone(Zone::Outside).union(Segments::organisation(organisation)),
+        };
+        let people = vec![guest(1, "Acme"), guest(2, "Globex"), guest(3, "ACME")];
+        let policy = Policy::default().with_contacts_in_rooms();
+        let leaving = members_to_evict(&policy, people, |_| Ok::<_, std::convert::Infallible>(true));
+        assert_eq!(leaving, Ok(vec![PersonId::from_bytes([2; 16])]));
+    }
 }

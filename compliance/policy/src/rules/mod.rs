@@ -8,6 +8,8 @@ mod hook_targets;
 mod outbound;
 mod screen;
 mod text;
+#[cfg(test)]
+mod text_tests;
 
 pub use evictions::{RoomMember, can_discover_public_room, members_to_evict};
 pub use format::write;

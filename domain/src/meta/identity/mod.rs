@@ -18,6 +18,8 @@ pub(super) mod invited;
 #[cfg(test)]
 mod invited_tests;
 mod invitees;
+#[cfg(test)]
+mod link_tests;
 pub(super) mod links;
 #[cfg(test)]
 mod merge_and_role_tests;

@@ -2,6 +2,7 @@ use super::*;
 use crate::base::refusal::Refusal;
 use crate::limits::MAX_TEXT_BYTES;
 use crate::model::content::{Content, Value};
+use crate::properties::golden::golden;
 
 const ROOM: RoomId = RoomId::from_bytes([1; 16]);
 
@@ -53,8 +54,11 @@ fn room_name_must_be_one_printable_line() {
 fn text_that_a_user_writes_in_a_room_is_screened() {
     let typed = [Value::Text, Value::Name, Value::Topic, Value::Reason, Value::Reaction, Value::Url];
     for action in Action::EXAMPLES.iter().filter(|action| action.place().is_some() && !action.checks().internal) {
-        // Removing a reaction shows no new text, and only operators can request the other two.
-        let is_exempt = matches!(action, Action::Unreact { .. } | Action::Close { .. } | Action::NameOwner { .. });
+        // Removing a reaction shows no new text, and only operators can request the others.
+        let is_exempt = matches!(
+            action,
+            Action::Unreact { .. } | Action::Close { .. } | Action::NameOwner { .. } | Action::LinkGroup { .. }
+        );
         if !is_exempt && typed.iter().any(|value| action.takes().allows(*value)) {
             assert!(action.checks().screening.is_some(), "{action:?}");
         }
@@ -66,4 +70,15 @@ fn users_cannot_request_import_actions() {
     for action in Action::EXAMPLES.iter().filter(|action| action.is_import()) {
         assert!(action.checks().internal, "{action:?}");
     }
+}
+
+// Promise rolling-upgrades.
+#[test]
+fn length_of_attachments_needs_level_5_and_matches_golden_file() {
+    let content = Content { attachment_bytes: Some("4".into()), ..Content::text("build\nfail") };
+    for action in [Action::SendMessage { room: ROOM }, Action::EditMessage { room: ROOM, target: 2 }] {
+        assert_eq!([4, 5].map(|level| action.takes().check(&content, level)), [Err(Refusal::LevelTooLow), Ok(())]);
+    }
+    assert_eq!(Content::decode(&content.encode()).as_ref(), Ok(&content));
+    golden("level5_attachments.hex", &[("content".to_owned(), content.encode().to_vec())]);
 }

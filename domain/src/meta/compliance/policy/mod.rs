@@ -10,6 +10,8 @@ mod admissions;
 mod contact_index;
 mod contacts;
 mod coverage;
+#[cfg(test)]
+mod guest_tests;
 mod read;
 pub(super) mod reviewers;
 pub(in crate::meta) mod rows;
