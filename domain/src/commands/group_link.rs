@@ -48,7 +48,7 @@ pub(super) fn unlink(stage: &mut Stage<'_>, allowed: &Allowed<'_>, room: RoomAt)
     Ok(add_entry(stage, allowed, Kind::GroupUnlinked, room, Draft::default()))
 }
 
-/// Adds or removes a user. The change is refused if the room was linked anew since the leader decided it.
+/// Adds or removes a user. The change is refused if the room was linked again since the leader decided it.
 pub(super) fn follow(
     stage: &mut Stage<'_>,
     allowed: &Allowed<'_>,

@@ -24,7 +24,7 @@ pub struct Authored {
 }
 
 /// A room, and a seq in it.
-pub type Place = (RoomId, u64);
+pub type EntryPosition = (RoomId, u64);
 
 impl Authored {
     fn includes(&self, row: &EventRow) -> bool {
@@ -33,15 +33,15 @@ impl Authored {
     }
 }
 
-/// Returns up to `limit` entries that follow `after`, and the place at which the next page continues. An edit or a
+/// Returns up to `limit` entries that follow `after`, and the position at which the next page continues. An edit or a
 /// deletion is listed only if its message is not, because a message is exported with all its versions.
 pub fn authored<R: Rows>(
     rows: &R,
     extents: &[ResolvedExtent],
     wanted: Authored,
-    after: Option<Place>,
+    after: Option<EntryPosition>,
     limit: usize,
-) -> Result<(Vec<Place>, Option<Place>), R::Error> {
+) -> Result<(Vec<EntryPosition>, Option<EntryPosition>), R::Error> {
     let (mut found, mut visited, limit) = (Vec::new(), 0, limit.clamp(1, MAX_PAGE));
     let mut next = if after.is_some() { after } else { next_room(rows, wanted.person, None)? };
     while let Some((room, last_seq)) = next.filter(|_| found.len() < limit && visited < MAX_VISITED_ROWS) {
@@ -84,7 +84,7 @@ pub fn authored<R: Rows>(
 }
 
 /// Returns the start of the next room in which the user may have written.
-fn next_room<R: Rows>(rows: &R, person: PersonId, after: Option<RoomId>) -> Result<Option<Place>, R::Error> {
+fn next_room<R: Rows>(rows: &R, person: PersonId, after: Option<RoomId>) -> Result<Option<EntryPosition>, R::Error> {
     let room = match entry_index::is_entry_index_complete(rows)? {
         true => entry_index::next_room(rows, person, after)?,
         false => ids_after(rows, Table::Room, &[], after.as_ref().map(RoomId::as_bytes), 1)?
@@ -139,7 +139,7 @@ mod tests {
         })
     }
 
-    fn list(world: &World, extents: &[ResolvedExtent], wanted: Authored) -> Vec<Place> {
+    fn list(world: &World, extents: &[ResolvedExtent], wanted: Authored) -> Vec<EntryPosition> {
         let Ok((found, next)) = authored(&world.rows, extents, wanted, None, MAX_PAGE);
         assert_eq!(next, None);
         found

@@ -10,7 +10,7 @@ use std::collections::BTreeMap;
 
 use bytes::Bytes;
 
-pub use authored::{Authored, Place, authored};
+pub use authored::{Authored, EntryPosition, authored};
 pub use by_seq::{any_direct, covers_room, is_own_case, recorded, written};
 pub use later_readers::{LaterReader, later_readers};
 

@@ -96,9 +96,9 @@ impl<'a> PendingAccess<'a> {
     pub(crate) async fn authored(
         self,
         wanted: read::audit::Authored,
-        after: Option<read::audit::Place>,
+        after: Option<read::audit::EntryPosition>,
         limit: usize,
-    ) -> Result<(Vec<read::audit::Place>, Option<read::audit::Place>), Status> {
+    ) -> Result<(Vec<read::audit::EntryPosition>, Option<read::audit::EntryPosition>), Status> {
         let mut description = format!("the list of entries by {} from {}", wanted.person, timestamp(wanted.from_us));
         if wanted.until_us != i64::MAX {
             description += &format!(" until {}", timestamp(wanted.until_us));
