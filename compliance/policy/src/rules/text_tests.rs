@@ -12,7 +12,7 @@ max_days = 30
 url = "https://partners.example.com/"
 
 [segments.sales]
-groups = ['sales', "Support"] # Both talk to customers.
+groups = ['sales', "Support"] # Both serve customers.
 people = ["ann"]
 
 [segments.all]
@@ -59,7 +59,7 @@ fn guest_table_round_trips() {
 }
 
 #[test]
-fn nobody_sponsors_guests_by_default() {
+fn no_user_sponsors_guests_by_default() {
     let without = resolve("", NAMES).expect("a policy");
     assert_eq!(without.spec().guests, GuestRules::default());
     assert!(!write(&without, |_| String::new(), |_| String::new()).contains("[guests]"));
@@ -71,7 +71,7 @@ fn nobody_sponsors_guests_by_default() {
 #[test]
 fn errors_in_the_guest_table_report_line_and_key() {
     for (from, to, line, key, expected) in [
-        ("\"dmz\"", "\"nobody\"", 3, "invited_by", "no such segment"),
+        ("\"dmz\"", "\"legal\"", 3, "invited_by", "no such segment"),
         ("url = ", "# url = ", 3, "invited_by", "also set `url`"),
         ("max_days = 30", "max_days = 0", 4, "max_days", "nonzero"),
         ("max_days = 30", "days = 30", 4, "days", "unknown field `days`"),

@@ -202,7 +202,7 @@ fn employees_link_ends_with_the_inviters_role() {
 
 // Promise two-person-rule: The inviter chose the address, and may have forwarded the invitation from it.
 #[test]
-fn inviter_cannot_reset_an_employees_password_alone() {
+fn inviter_needs_approval_to_reset_an_employees_password() {
     let mut world = with_invited_employee();
     assert_eq!(world.accept(EVE, 1, "eve"), Ok(()));
     world.now_us += (EMAIL_SETTLED_S + 1) * 1_000_000;

@@ -127,7 +127,7 @@ fn approved_requests_are_listed_in_order_for_their_rooms() {
         assert_eq!(world.outcome(OLGA, OPERATE, allow(person, ROOM, number, false)), Ok(()));
         Admission { time_us: world.now_us, number, room: ROOM, person, requester }
     });
-    assert_eq!(world.outcome(OLGA, OPERATE, allow(CID, ROOM, 0, true)), Ok(()), "without a request, nobody is added");
+    assert_eq!(world.outcome(OLGA, OPERATE, allow(CID, ROOM, 0, true)), Ok(()), "without a request, no user is added");
     let listed = |after_us, limit| admissions(&world.rows, after_us, limit).unwrap();
     assert_eq!(
         [listed(0, 9), listed(0, 1), listed(first.time_us, 9)],
