@@ -59,6 +59,9 @@ pub fn audit_event_filter(request: &v1::ListDeedsRequest) -> Checked<RecordFilte
             Kind::ActConfirmed,
             Kind::ActRefused,
             Kind::ResetMailed,
+            Kind::AccountCreated,
+            Kind::LinkCreated,
+            Kind::GuestEndSet,
             Kind::ImportRequested,
             Kind::ImportEnded,
         ];

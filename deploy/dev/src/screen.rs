@@ -74,8 +74,11 @@ pub(super) fn ready(plan: &Plan, forwarded: Forwarded, layout: &Layout, has_room
     text.push_str(&forwarded_urls(&styler, forwarded));
     // A browser outside a container cannot reach the routers' own addresses.
     for (number, router) in plan.routers.iter().enumerate().filter(|_| forwarded.web.is_none()) {
-        let hint =
-            if number == 0 { "open in a browser and choose a demo user" } else { "open to sign in as another user" };
+        let hint = match number {
+            _ if router.in_dmz => "in the DMZ, for external users",
+            0 => "open in a browser and choose a demo user",
+            _ => "open to sign in as another user",
+        };
         let (url, site) = (styler.bold(&router.page_url()), router.site);
         text.push_str(&format!("  {url}  {}\n", styler.dim(&format!("{site}: {hint}"))));
     }

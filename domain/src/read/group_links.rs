@@ -70,12 +70,14 @@ pub fn member_change<R: Rows>(
         Audience::Group(id) => meta.get(Table::GroupMember, &keys::pair(id.as_bytes(), person.as_bytes()))?.is_some(),
     };
     let Some(member) = member else {
-        return Ok((is_in_audience && is_employee(meta, person)?).then_some(MemberChange::Add));
+        return Ok((is_in_audience && is_employee(meta, link.audience, person)?).then_some(MemberChange::Add));
     };
     if !member.is_current() {
         let end = super::event(rows, link.room, member.visible_head(room.head))?;
         let was_following = end.is_some_and(|end| end.rule == RuleId::GroupsRemove.number());
-        return Ok((was_following && is_in_audience && is_employee(meta, person)?).then_some(MemberChange::Add));
+        return Ok(
+            (was_following && is_in_audience && is_employee(meta, link.audience, person)?).then_some(MemberChange::Add)
+        );
     }
     let is_last_owner = member.role == Role::Owner && room.owners == 1;
     let Audience::Group(group) = link.audience else { return Ok(None) };
@@ -89,10 +91,13 @@ pub fn member_change<R: Rows>(
     Ok((was_added || has_left_group).then_some(MemberChange::Remove))
 }
 
-/// Whether a user is an active employee. Any user can enrol a subject, so one without an account must have signed in.
-fn is_employee<R: Rows>(meta: &R, person: PersonId) -> Result<bool, R::Error> {
+/// Whether a user is an active employee. Any user can enrol a subject, so one without an account must have signed in,
+/// unless the directory lists them.
+fn is_employee<R: Rows>(meta: &R, audience: Audience, person: PersonId) -> Result<bool, R::Error> {
     let Some(user) = crate::meta::person(meta, person)? else { return Ok(false) };
     let own = &user.account.attributes;
-    let exists = user.account.revision > 0 || meta.get(Table::Keyring, person.as_bytes())?.is_some();
+    let exists = audience != Audience::Everyone
+        || user.account.revision > 0
+        || meta.get(Table::Keyring, person.as_bytes())?.is_some();
     Ok(exists && !own.has(Attribute::Inactive) && !own.has(Attribute::Bot) && !delegation::is_guest(own))
 }

@@ -5,7 +5,7 @@ use hansard_domain::meta::compliance::approvals::ApprovalAction;
 use hansard_domain::meta::compliance::audit::{AuditAction, AuditEvent, MinRetention, RetentionTarget};
 use hansard_domain::meta::compliance::imports::{ImportAction, ImportCount};
 use hansard_domain::meta::compliance::policy::Zone;
-use hansard_domain::meta::identity::{AccountAction, Attribute};
+use hansard_domain::meta::identity::{AccountAction, Attribute, InvitationAction};
 use hansard_domain::{ErasureId, read::RecordEntry, stored_text::display_event};
 
 use super::{clamped_timestamp, optional_timestamp, person_text};
@@ -64,16 +64,30 @@ pub fn audit_event(_key: &[u8], row: &[u8]) -> Option<v1::RecordDeed> {
     })
 }
 
-/// Describes an import, or an account change made by an operator or by the company's directory.
+/// Describes an import, or an account change made by an operator, a sponsor or the company's directory.
 fn describe_account_change(entry: &RecordEntry) -> Option<String> {
     let action = AccountAction::from_content(entry.header.kind, &entry.content()?).ok()?;
-    if let AccountAction::Import(action) = &action {
-        return Some(describe_import(action, entry.header.epoch.unwrap_or_default()));
-    }
-    if let AccountAction::LinkSubject { person, subject, .. } = action {
-        return Some(format!("{person} signs in as {subject} (additional subject)"));
-    }
-    let AccountAction::ChangeAccount { person, changes, .. } = action else { return None };
+    let (person, changes) = match action {
+        AccountAction::ChangeAccount { person, changes, .. } => (person, changes),
+        AccountAction::Import(action) => return Some(describe_import(&action, entry.header.epoch.unwrap_or_default())),
+        AccountAction::LinkSubject { person, subject, .. } => {
+            return Some(format!("{person} signs in as {subject} (additional subject)"));
+        }
+        AccountAction::MakeAccount { person, attributes, .. } => {
+            let role = if attributes.has(Attribute::Sponsor) { "a guest" } else { "an employee" };
+            return Some(format!("invited {person} as {role}"));
+        }
+        AccountAction::Invitation(InvitationAction::CreateLink { person, .. }) => {
+            return Some(format!("link that sets the password of {person}"));
+        }
+        AccountAction::Invitation(InvitationAction::SetGuestEnd { person, ends_us }) => {
+            return Some(match ends_us {
+                0 => format!("deactivated {person}"),
+                _ => format!("set the account of {person} to expire at {}", clamped_timestamp(ends_us)),
+            });
+        }
+        _ => return None,
+    };
     Some(if changes.has(Attribute::Cut) {
         format!("suspended {person}")
     } else if changes.has(Attribute::Inactive) {

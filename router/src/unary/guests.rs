@@ -10,7 +10,7 @@ use hansard_proto::audit_fields::time_us;
 use hansard_proto::{fields, v1, visible};
 use hansard_router_base::directory::Target;
 use hansard_router_base::refuse::{Fault, invalid_argument, unexpected_response};
-use hansard_router_identity::accounts::sha256;
+use hansard_router_identity::accounts::{have_same_domain, sha256};
 
 use super::social::level_too_low;
 use super::{Cx, Serve};
@@ -20,6 +20,7 @@ const MAX_NAME_BYTES: usize = 256;
 impl Serve for v1::CreateGuestRequest {
     async fn serve(self, cx: &Cx<'_>) -> Result<Self::Response, Fault> {
         let (request, email) = (fields::request(&self.request_id)?, fields::email("email", &self.email)?);
+        check_is_external(cx, email).await?;
         let mut attributes = Attributes::default()
             .with(Attribute::Name, required("name", &self.name, MAX_NAME_BYTES)?)
             .with(Attribute::Organisation, required("organisation", &self.organisation, MAX_ORGANISATION_BYTES)?)
@@ -63,20 +64,61 @@ impl Serve for v1::InviteByEmailRequest {
         let (request, email) = (fields::request(&self.request_id)?, fields::email("email", &self.email)?);
         let name = if self.name.trim().is_empty() { email.split('@').next().unwrap_or(email) } else { &self.name };
         let attributes = Attributes::default().with(Attribute::Name, required("name", name, MAX_NAME_BYTES)?);
-        let person = match cx.edge.identity.accounts().by_user_name(email).await.map_err(Fault::Node)? {
-            Some(existing) => read_person(cx, existing.person).await?,
+        let person = match find_employee(cx, email).await? {
+            Some(existing) => read_person(cx, existing).await?,
             None => find_or_create(cx, request, "employee", email, attributes).await?,
         };
         if person.invitation_pending {
             let action = InvitationAction::RequestLink { person: fields::person("person", &person.id)? };
             let request = RequestId::from_parts(&[b"invitation e-mail", request.as_bytes()]);
             match cx.change(request, &AccountAction::Invitation(action)).await {
+                Err(fault) if fault.has_reason(Refusal::NotSponsor.reason()) => {
+                    let note = "another operator has invited this address: ask them to send it again, or deactivate \
+                                that account first";
+                    return Err(Fault::Router(hansard_proto::status::from_refusal_with(Refusal::NotSponsor, note)));
+                }
                 // A list of addresses that is submitted twice must not fail.
                 Err(fault) if !fault.has_reason(Refusal::MailedRecently.reason()) => return Err(fault),
                 _ => {}
             }
         }
         Ok(v1::InviteByEmailResponse { person: Some(person) })
+    }
+}
+
+/// A guest's user name is in the domain of their address. If that were the company's own, they could pose as an employee.
+async fn check_is_external(cx: &Cx<'_>, email: &str) -> Result<(), Fault> {
+    let sponsor = cx.edge.identity.accounts().by_id(cx.who.person).await.map_err(Fault::Node)?;
+    let own = sponsor.map(|sponsor| sponsor.account.attributes).unwrap_or_default();
+    if [Attribute::Email, Attribute::UserName].into_iter().any(|it| have_same_domain(own.text(it), email)) {
+        return Err(invalid_argument(
+            "email",
+            "this address is in your own domain: add a colleague as a member instead",
+        ));
+    }
+    Ok(())
+}
+
+/// Returns the employee who has this address as their user name, or an active one who has it as their e-mail address.
+async fn find_employee(cx: &Cx<'_>, email: &str) -> Result<Option<PersonId>, Fault> {
+    let named = cx.edge.identity.accounts().by_user_name(email).await.map_err(Fault::Node)?;
+    let is_internal = |own: &Attributes| own.number(Attribute::Zone) != Some(Zone::Outside as i64);
+    if let Some(named) = named.filter(|named| is_internal(&named.account.attributes)) {
+        return Ok(Some(named.person));
+    }
+    let mut find = v1::FindPeopleRequest { query: email.to_owned(), page_size: 1_000, ..Default::default() };
+    loop {
+        let page = cx.read(Target::Meta, &find).await?;
+        let is_match = |it: &&v1::Person| {
+            it.email.eq_ignore_ascii_case(email) && !it.inactive && !it.bot && it.zone() != v1::Zone::Outside
+        };
+        if let Some(found) = page.people.iter().find(is_match) {
+            return Ok(Some(fields::person("person", &found.id)?));
+        }
+        if page.next_page_token.is_empty() {
+            return Ok(None);
+        }
+        find.page_token = page.next_page_token;
     }
 }
 

@@ -39,7 +39,8 @@ pub(super) fn apply(
         AccountAction::MakeAccount { person, issuer, subject, attributes }
             if attributes.mentions(Attribute::InvitedBy) =>
         {
-            invited::create(cx, *person, (issuer, subject), attributes)
+            let created = invited::create(cx, *person, (issuer, subject), attributes)?;
+            Ok(audited(cx, Kind::AccountCreated, created))
         }
         AccountAction::MakeAccount { person, issuer, subject, attributes } => {
             accounts::make(cx, *person, issuer, subject, attributes)
@@ -83,11 +84,23 @@ pub(super) fn apply(
         AccountAction::Import(action) => imports::apply(cx, action),
         AccountAction::Invitation(_) if cx.level < GUESTS => Ok(Err(Refusal::LevelTooLow)),
         AccountAction::Invitation(InvitationAction::RequestLink { person }) => links::request(cx, *person),
-        AccountAction::Invitation(InvitationAction::CreateLink { person, hash }) => links::create(cx, *person, &hash.0),
+        AccountAction::Invitation(InvitationAction::CreateLink { person, hash }) => {
+            let created = links::create(cx, *person, &hash.0)?;
+            Ok(audited(cx, Kind::LinkCreated, created))
+        }
         AccountAction::Invitation(InvitationAction::SetGuestEnd { person, ends_us }) => {
-            invited::set_end(cx, *person, *ends_us)
+            let changed = invited::set_end(cx, *person, *ends_us)?;
+            Ok(audited(cx, Kind::GuestEndSet, changed))
         }
     }
+}
+
+/// Lists a change among the audit events, unless it was refused.
+fn audited(cx: &mut Cx<'_, '_>, kind: Kind, outcome: Result<(), Refusal>) -> Result<(), Refusal> {
+    if outcome.is_ok() {
+        audit::index_event(cx, kind);
+    }
+    outcome
 }
 
 pub(in crate::meta) const DAY_US: i64 = 24 * 3_600 * 1_000_000;

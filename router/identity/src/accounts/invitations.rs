@@ -7,6 +7,12 @@ use hansard_router_base::refuse::unexpected_response;
 
 use super::{Accounts, Holder, Secret, sha256};
 
+/// Whether two e-mail addresses are in the same domain.
+pub fn have_same_domain(left: &str, right: &str) -> bool {
+    let domain = |address: &str| address.rsplit_once('@').map(|(_, domain)| domain.trim().to_lowercase());
+    domain(left).is_some_and(|left| Some(left) == domain(right))
+}
+
 impl Accounts<'_> {
     /// Accepts an invitation under this user name. `password` is a hash, or empty if the user creates a passkey
     /// instead. A retry with the same secret yields the same user.

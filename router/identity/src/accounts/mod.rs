@@ -34,6 +34,7 @@ use hansard_router_base::refuse::unexpected_response;
 use hansard_router_base::upstream::Upstream;
 use hansard_runtime::{Clock, Entropy};
 
+pub use invitations::have_same_domain;
 pub use secret::{PageToken, Secret, sha256};
 
 /// The maximum stored length of a session's or passkey's external id, in bytes. Identity providers stay below 50, and

@@ -23,7 +23,7 @@ use super::hashing::check_new;
 use super::passwords::check_offered;
 use super::request::{OwnPageRequest, Refused, peer};
 use super::second_factor;
-use crate::accounts::{HeldCredential, Secret};
+use crate::accounts::{HeldCredential, Secret, have_same_domain};
 
 /// The maximum length of a user name, in bytes.
 const MAX_USER_NAME: usize = 256;
@@ -94,6 +94,12 @@ pub(super) async fn accept(State(sign_in): State<Arc<SignIn>>, own: OwnPageReque
     let is_reset = user.as_ref().is_some_and(|user| !is_pending(&user.account.attributes));
     if let Some(user) = user.as_ref().filter(|_| is_reset) {
         second_factor::check(&sign_in, &own, (user, false), &accounts.factors(user, false).await?).await?;
+    }
+    let sponsored = user.as_ref().map(|user| &user.account.attributes).filter(|own| own.has(Attribute::Organisation));
+    if !is_reset && sponsored.is_some_and(|own| !have_same_domain(own.text(Attribute::Email), &guest.user_name)) {
+        // Otherwise a sponsor could take the name of an employee who has no account yet.
+        let text = "use your e-mail address as your user name, or another address in the same domain";
+        return Err(refuse::frame(reason::BAD_NAME, text).into());
     }
     let names = Attributes::default().with(Attribute::UserName, &guest.user_name);
     let can_add_name = sign_in.identity.upstream.directory().feature_level() >= GUESTS;

@@ -17,6 +17,9 @@ use crate::{rpc::caller::Principal, shard::Rules, state::Node};
 const RESTRICTED_ATTRIBUTES: &[Attribute] =
     &[Attribute::UserName, Attribute::Inactive, Attribute::Bot, Attribute::Zone];
 
+/// The attributes of a guest that employees also see, because they may share a room with the guest or approve one.
+const GUEST_ATTRIBUTES: &[Attribute] = &[Attribute::Organisation, Attribute::Sponsor, Attribute::InvitedBy];
+
 pub(crate) struct Visibility {
     /// The rules and the caller to filter by. `None` means that everyone is visible.
     viewer: Option<(Arc<Rules>, PersonId)>,
@@ -91,7 +94,14 @@ impl Visibility {
         if person.issuer == OWN_ISSUER && !all.has(Attribute::Managed) && self.is_across_barrier(person.person)? {
             changes.set(Attribute::UserName, "");
         }
-        let attributes = all.only(RESTRICTED_ATTRIBUTES).changed(&changes);
+        let mut attributes = all.only(RESTRICTED_ATTRIBUTES).changed(&changes);
+        if all.has(Attribute::Organisation)
+            && self.caller.is_some_and(|caller| !caller.is_restricted)
+            && !self.is_external()?
+            && !self.is_across_barrier(person.person)?
+        {
+            attributes = attributes.changed(&all.only(GUEST_ATTRIBUTES));
+        }
         Ok(PersonView { account: Account { attributes, ..person.account }, ..person })
     }
 

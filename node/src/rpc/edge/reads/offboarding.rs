@@ -47,7 +47,8 @@ fn in_meta(rows: &ShardRows, person: PersonId, now_s: i64) -> Result<Option<Vec<
     for invited in identity::invited_by(rows, person)? {
         let Some(account) = meta::person(rows, invited)?.map(|guest| guest.account.attributes) else { continue };
         if delegation::is_guest(&account) && !account.has(Attribute::Inactive) {
-            items.push(named(Kind::InvitedGuest, invited, account.text(Attribute::UserName)));
+            let name = if account.has(Attribute::UserName) { Attribute::UserName } else { Attribute::Email };
+            items.push(named(Kind::InvitedGuest, invited, account.text(name)));
         }
     }
     let kind = if delegation::is_guest(own) { Kind::GuestBot } else { Kind::Bot };
