@@ -7,13 +7,14 @@ use hansard_proto::v1::{
     Absence, Act, AskActRequest, AskActResponse, BelieveTime, ConfirmActRequest, ConfirmActResponse, CreateBotRequest,
     CreateBotResponse, CreateInvitationRequest, CreateInvitationResponse, CreateTokenRequest, CreateTokenResponse,
     Credential, Deed, DigestSettings, EndCredentialRequest, EndCredentialResponse, FindPeopleRequest,
-    FindPeopleResponse, GetAccountRequest, GetAccountResponse, InviteGuestRequest, InviteGuestResponse,
-    ListActsRequest, ListActsResponse, ListCredentialsRequest, ListCredentialsResponse, ListGroupMembersRequest,
-    ListGroupMembersResponse, ListGroupsRequest, ListGroupsResponse, OffboardPersonRequest, OffboardPersonResponse,
-    Person, PersonStatus, RefuseActRequest, RefuseActResponse, SetAbsenceRequest, SetAbsenceResponse,
-    SetAccountEndRequest, SetAccountEndResponse, SetBotOwnerRequest, SetBotOwnerResponse, SetDigestRequest,
-    SetDigestResponse, SetOfficer, SetOperator, SetPersonActiveRequest, SetPersonActiveResponse, SetProfileRequest,
-    SetProfileResponse, SetSettingsRequest, SetSettingsResponse, SetStatusRequest, SetStatusResponse, deed,
+    FindPeopleResponse, GetAccountRequest, GetAccountResponse, InviteByEmailRequest, InviteByEmailResponse,
+    InviteGuestRequest, InviteGuestResponse, ListActsRequest, ListActsResponse, ListCredentialsRequest,
+    ListCredentialsResponse, ListGroupMembersRequest, ListGroupMembersResponse, ListGroupsRequest, ListGroupsResponse,
+    OffboardPersonRequest, OffboardPersonResponse, Person, PersonStatus, RefuseActRequest, RefuseActResponse,
+    SetAbsenceRequest, SetAbsenceResponse, SetAccountEndRequest, SetAccountEndResponse, SetBotOwnerRequest,
+    SetBotOwnerResponse, SetDigestRequest, SetDigestResponse, SetOfficer, SetOperator, SetPersonActiveRequest,
+    SetPersonActiveResponse, SetProfileRequest, SetProfileResponse, SetSettingsRequest, SetSettingsResponse,
+    SetStatusRequest, SetStatusResponse, deed,
 };
 use prost_types::Timestamp;
 use sha2::{Digest, Sha256};
@@ -218,6 +219,15 @@ impl Client {
         let response: InviteGuestResponse =
             self.call("hansard.v1.OperatorService/InviteGuest", &request, Some(&id)).await?;
         Ok(Issued { secret, credential: required(response.credential, "credential")? })
+    }
+
+    /// For operators: creates an employee's account, and e-mails an invitation to it.
+    pub async fn invite_by_email(&self, name: &str, email: &str) -> Result<Person, ClientError> {
+        let request_id = self.request_id().to_string();
+        let request = InviteByEmailRequest { request_id, name: name.to_owned(), email: email.to_owned() };
+        let response: InviteByEmailResponse =
+            self.call("hansard.v1.OperatorService/InviteByEmail", &request, Some(&request.request_id)).await?;
+        required(response.person, "person")
     }
 
     /// For operators: sets when a user's account expires. `None` means never.

@@ -3,11 +3,11 @@
 use std::time::{Duration, SystemTime};
 
 use hansard_proto::v1::{
-    Act, AllowContactRequest, AllowContactResponse, AskContactRequest, AskContactResponse, CheckPolicyRequest,
-    CheckPolicyResponse, EndContactRequest, EndContactResponse, ExplainPolicyRequest, ExplainPolicyResponse,
-    GetPolicyRequest, GetPolicyResponse, ListContactsRequest, ListContactsResponse, Person, ProposePolicyRequest,
-    ProposePolicyResponse, RefuseContactRequest, RefuseContactResponse, SetPersonZoneRequest, SetPersonZoneResponse,
-    Zone,
+    Act, AllowContactRequest, AllowContactResponse, AllowRoomAccessRequest, AllowRoomAccessResponse, AskContactRequest,
+    AskContactResponse, CheckPolicyRequest, CheckPolicyResponse, EndContactRequest, EndContactResponse,
+    ExplainPolicyRequest, ExplainPolicyResponse, GetPolicyRequest, GetPolicyResponse, ListContactsRequest,
+    ListContactsResponse, Person, ProposePolicyRequest, ProposePolicyResponse, RefuseContactRequest,
+    RefuseContactResponse, SetPersonZoneRequest, SetPersonZoneResponse, Zone,
 };
 
 use crate::accounts::expiry_after;
@@ -95,6 +95,28 @@ impl Client {
         };
         let _: AllowContactResponse =
             self.call("hansard.v1.PolicyService/AllowContact", &request, Some(&request.request_id)).await?;
+        Ok(())
+    }
+
+    /// For contact approvers: approves request number `ask` to add a user to a room. The user is then invited in the
+    /// requester's name.
+    pub async fn allow_room_access(
+        &self,
+        ask: &str,
+        (person, room): (&str, &str),
+        with_history: bool,
+        life: Option<Duration>,
+    ) -> Result<(), ClientError> {
+        let request = AllowRoomAccessRequest {
+            request_id: self.request_id().to_string(),
+            ask: ask.to_owned(),
+            room: room.to_owned(),
+            person: person.to_owned(),
+            with_history,
+            until: life.and_then(expiry_after),
+        };
+        let _: AllowRoomAccessResponse =
+            self.call("hansard.v1.PolicyService/AllowRoomAccess", &request, Some(&request.request_id)).await?;
         Ok(())
     }
 

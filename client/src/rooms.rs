@@ -2,13 +2,14 @@
 
 use hansard_proto::v1::{
     ArchiveRoomRequest, ArchiveRoomResponse, CloseRoomRequest, CloseRoomResponse, Commit, CreateRoomRequest,
-    CreateRoomResponse, GetRoomRequest, GetRoomResponse, InviteMemberRequest, InviteMemberResponse, JoinRoomRequest,
-    JoinRoomResponse, LeaveRoomRequest, LeaveRoomResponse, ListMembersRequest, ListMembersResponse, ListRoomsRequest,
-    ListRoomsResponse, MakeRoomPrivateRequest, MakeRoomPrivateResponse, NameRoomOwnerRequest, NameRoomOwnerResponse,
-    OpenDirectRoomRequest, OpenDirectRoomResponse, OpenGroupTalkRequest, OpenGroupTalkResponse, RemoveMemberRequest,
-    RemoveMemberResponse, RenameRoomRequest, RenameRoomResponse, RestrictPostingRequest, RestrictPostingResponse, Role,
-    Room, RoomFilter, SetMemberRoleRequest, SetMemberRoleResponse, SetRoomTopicRequest, SetRoomTopicResponse,
-    ShareRoomHistoryRequest, ShareRoomHistoryResponse, Visibility,
+    CreateRoomResponse, GetRoomGroupRequest, GetRoomGroupResponse, GetRoomRequest, GetRoomResponse,
+    InviteMemberRequest, InviteMemberResponse, JoinRoomRequest, JoinRoomResponse, LeaveRoomRequest, LeaveRoomResponse,
+    ListMembersRequest, ListMembersResponse, ListRoomsRequest, ListRoomsResponse, MakeRoomPrivateRequest,
+    MakeRoomPrivateResponse, NameRoomOwnerRequest, NameRoomOwnerResponse, OpenDirectRoomRequest,
+    OpenDirectRoomResponse, OpenGroupTalkRequest, OpenGroupTalkResponse, RemoveMemberRequest, RemoveMemberResponse,
+    RenameRoomRequest, RenameRoomResponse, RestrictPostingRequest, RestrictPostingResponse, Role, Room, RoomFilter,
+    SetMemberRoleRequest, SetMemberRoleResponse, SetRoomGroupRequest, SetRoomGroupResponse, SetRoomTopicRequest,
+    SetRoomTopicResponse, ShareRoomHistoryRequest, ShareRoomHistoryResponse, Visibility,
 };
 
 use crate::{Client, ClientError};
@@ -186,6 +187,21 @@ impl Client {
         let response: ShareRoomHistoryResponse =
             self.call("hansard.v1.RoomService/ShareRoomHistory", &request, Some(&request.request_id)).await?;
         required(response.commit, "commit")
+    }
+
+    /// Makes a room's members follow a directory group. `group` is the group's id, `everyone`, or empty to unlink it.
+    pub async fn set_room_group(&self, room: &str, group: &str) -> Result<Commit, ClientError> {
+        let request_id = self.request_id().to_string();
+        let request = SetRoomGroupRequest { request_id, room: room.to_owned(), group: group.to_owned() };
+        let response: SetRoomGroupResponse =
+            self.call("hansard.v1.RoomService/SetRoomGroup", &request, Some(&request.request_id)).await?;
+        required(response.commit, "commit")
+    }
+
+    /// Returns the group that a room's members follow.
+    pub async fn room_group(&self, room: &str) -> Result<GetRoomGroupResponse, ClientError> {
+        let request = GetRoomGroupRequest { room: room.to_owned() };
+        self.call("hansard.v1.RoomService/GetRoomGroup", &request, None).await
     }
 
     /// Allows only a room's owners to post outside threads. `stop` lifts the restriction.

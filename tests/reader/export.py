@@ -30,7 +30,7 @@ VALUES = {"text": 1, "name": 2, "topic": 3, "reason": 4, "reaction": 5, "mention
           "files": 14, "verdict": 15, "confirmed": 16, "written": 17, "reviewer": 18, "rules": 19, "through": 20,
           "origin": 24, "branch": 25, "due": 26, "call": 27, "recovered": 28, "lost_office": 29, "lost_since": 30, "picture": 31,
           "hook": 32, "url": 33, "host": 34, "sent": 35, "withheld": 36, "also_in_room": 37, "previews": 38,
-          "imported": 39}
+          "imported": 39, "attachment_bytes": 40}
 ROLES = {"owner": 1, "member": 2, "guest": 3}
 VISIBILITIES = {"public": 1, "private": 2, "direct": 3, "group": 4}
 FIELDS = {"shard", "index", "time", "kind", "actor", "request_id", "level", "rule", "room", "seq", "person", "target_seq", "role", "visibility", "refused", "node",

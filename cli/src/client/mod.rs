@@ -29,6 +29,7 @@ mod pictures;
 mod policy;
 mod quote;
 mod room_args;
+mod room_group;
 mod rooms;
 mod saved;
 mod schedule;

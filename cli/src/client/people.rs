@@ -35,6 +35,9 @@ pub(crate) enum PeopleCommand {
         /// The user's e-mail address.
         #[arg(long, default_value = "")]
         email: String,
+        /// Send the invitation by e-mail instead of printing the link. This needs the digest worker.
+        #[arg(long, requires = "email", conflicts_with_all = ["operator", "zone", "until", "days", "url"])]
+        send: bool,
         /// Also make the user an operator. Requires approval by a second operator.
         #[arg(long)]
         operator: bool,
@@ -208,7 +211,14 @@ pub(crate) async fn run(
             };
             return list(options, page).await;
         }
-        Some(PeopleCommand::Invite { name, email, operator, zone, until, days, url }) => {
+        Some(PeopleCommand::Invite { name, email, send: true, .. }) => {
+            let person = client.invite_by_email(&name, &email).await?;
+            if !person.invitation_pending {
+                eprintln!("note: this user already has an account, so no e-mail is sent");
+            }
+            person
+        }
+        Some(PeopleCommand::Invite { name, email, operator, zone, until, days, url, send: false }) => {
             let zone = Zone::from(zone).into();
             let request = CreateInvitationRequest { name, email, operator, zone, ..CreateInvitationRequest::default() };
             invite(&client, options, (request, until), DAY * days, &url).await?;
@@ -347,6 +357,7 @@ fn show(options: &ConnectArgs, people: Vec<Person>) -> anyhow::Result<()> {
         let until = person.ends.map(|ends| format!("until {}", render::utc_time(ends.seconds * 1_000_000)));
         let state = [
             (person.inactive, "deactivated"),
+            (person.invitation_pending, "invited"),
             (outside, "external"),
             (until.is_some(), until.as_deref().unwrap_or_default()),
             (person.bot, "bot"),

@@ -120,7 +120,7 @@ pub(crate) enum ContactCommand {
         #[arg(required_unless_present = "room")]
         other: Option<String>,
         /// Approve the user for the room with this id and all its members, instead of for one other user.
-        #[arg(long, conflicts_with_all = ["other", "ask"])]
+        #[arg(long, conflicts_with = "other")]
         room: Option<String>,
         /// The number of days for which the approval is valid [default: set by the policy].
         #[arg(long, value_parser = clap::value_parser!(u32).range(1..=3_650))]
@@ -128,6 +128,9 @@ pub(crate) enum ContactCommand {
         /// The number of the contact request that this approves.
         #[arg(long, default_value = "", hide_default_value = true)]
         ask: String,
+        /// Let the user read the earlier messages that the room shares with new members.
+        #[arg(long, requires_all = ["room", "ask"])]
+        history: bool,
     },
     /// Reject a contact request (approvers).
     Refuse {
@@ -158,6 +161,12 @@ pub(crate) fn read(path: &Path) -> anyhow::Result<String> {
     contents.with_context(|| format!("cannot read the policy from {}", path.display()))
 }
 
+/// Removes the heading that `policy show` printed for an earlier version, so that headings do not pile up.
+fn without_version(source: &str) -> &str {
+    let heading = source.strip_prefix("# Version ").and_then(|rest| rest.split_once('\n'));
+    heading.filter(|(number, _)| number.trim().parse::<u64>().is_ok()).map_or(source, |(_, rest)| rest)
+}
+
 pub(crate) async fn run(args: PolicyArgs) -> anyhow::Result<()> {
     let PolicyArgs { options, repeat, command } = args;
     if let PolicyCommand::Rehearse { book: file, days, record } = &command {
@@ -176,7 +185,10 @@ pub(crate) async fn run(args: PolicyArgs) -> anyhow::Result<()> {
                 Output::Table if policy.version == 0 => {
                     print::line("# No policy is active: all users can communicate with each other.")
                 }
-                Output::Table => print::line(&format!("# Version {}\n{}", policy.version, policy.text.trim_end())),
+                Output::Table => {
+                    let file = if policy.source.is_empty() { &policy.text } else { without_version(&policy.source) };
+                    print::line(&format!("# Version {}\n{}", policy.version, file.trim_end()))
+                }
             }
         }
         PolicyCommand::Check { book: file } => {
@@ -289,10 +301,11 @@ pub(crate) async fn contact(args: ContactArgs) -> anyhow::Result<()> {
             print::line("Contact requested. Check its status with `hansard contact list`.")
         }
         ContactCommand::List { all } => list(&client, &options, all).await,
-        ContactCommand::Allow { person, other, room, days, ask: request_id } => {
+        ContactCommand::Allow { person, other, room, days, ask: request_id, history } => {
             let (person, lifetime) = (person_id(&client, &person).await?, days.map(|days| DAY * days));
             match room {
-                Some(room) => Ok(client.allow_in_room(&person, &room, lifetime).await?),
+                Some(room) if request_id.is_empty() => Ok(client.allow_in_room(&person, &room, lifetime).await?),
+                Some(room) => Ok(client.allow_room_access(&request_id, (&person, &room), history, lifetime).await?),
                 None => {
                     let other = person_id(&client, &other.unwrap_or_default()).await?;
                     Ok(client.allow_contact(&person, &other, lifetime, &request_id).await?)
@@ -314,6 +327,10 @@ pub(crate) async fn contact(args: ContactArgs) -> anyhow::Result<()> {
     }
 }
 
+fn describe_room(room: &str, with_history: bool) -> String {
+    format!("room {room}{}", if with_history { ", with history" } else { "" })
+}
+
 async fn list(client: &Client, options: &ConnectArgs, all: bool) -> anyhow::Result<()> {
     let (mut contacts, mut requests, mut token) = (Vec::new(), Vec::new(), String::new());
     loop {
@@ -333,7 +350,7 @@ async fn list(client: &Client, options: &ConnectArgs, all: bool) -> anyhow::Resu
     let people = contacts
         .iter()
         .flat_map(|contact| [&contact.person, &contact.other, &contact.by])
-        .chain(requests.iter().map(|request| &request.asker));
+        .chain(requests.iter().flat_map(|request| [&request.asker, &request.person]));
     names.fetch(client, people.map(String::as_str)).await;
     let time = |seconds: Option<i64>| seconds.map_or_else(String::new, render::local_time);
     let contact_rows = contacts.iter().map(|contact| {
@@ -342,7 +359,7 @@ async fn list(client: &Client, options: &ConnectArgs, all: bool) -> anyhow::Resu
         let other = if contact.room.is_empty() {
             names.show(&contact.other).to_owned()
         } else {
-            format!("room {}", contact.room)
+            describe_room(&contact.room, contact.with_history)
         };
         vec![
             String::new(),
@@ -362,7 +379,11 @@ async fn list(client: &Client, options: &ConnectArgs, all: bool) -> anyhow::Resu
         let reason = if request.reason.is_empty() { String::new() } else { format!(": {}", request.reason) };
         let (requester, requested) =
             (names.show(&request.asker).to_owned(), time(request.asked.as_ref().map(|at| at.seconds)));
-        vec![request.id.clone(), requester, request.name.clone(), requested, format!("{state}{reason}")]
+        let other = match request.room.as_str() {
+            "" => request.name.clone(),
+            room => format!("{} in {}", names.show(&request.person), describe_room(room, request.with_history)),
+        };
+        vec![request.id.clone(), requester, other, requested, format!("{state}{reason}")]
     });
     render::table(&["request", "person", "other", "since", "state"], contact_rows.chain(request_rows))
 }

@@ -173,6 +173,23 @@ pub(crate) enum RoomCommand {
         #[arg(long)]
         stop: bool,
     },
+    /// Show or set the directory group that a room's members follow.
+    ///
+    /// The group's members are added to the room. Users who leave the group are removed, unless the room is public. To
+    /// set a group, you must own the room and be an operator.
+    Group {
+        /// The room's id, or its name if that is unique among your rooms.
+        room: String,
+        /// The id or name of a group in the company's directory.
+        #[arg(conflicts_with_all = ["everyone", "none"])]
+        group: Option<String>,
+        /// Make this a default room, to which all present and future employees are added.
+        #[arg(long, conflicts_with = "none")]
+        everyone: bool,
+        /// Stop following a group. The members stay.
+        #[arg(long)]
+        none: bool,
+    },
     /// Set a room's topic.
     Topic {
         /// The room's id, or its name if that is unique among your rooms.

@@ -11,12 +11,16 @@ use hansard_domain::meta::SiteName;
 use serde_json::Value;
 
 use super::room_args::{DmArgs, NotifyName, RoleName, RoomCommand};
+use super::room_group;
 use crate::connect::{ConnectArgs, RetryArgs};
 use crate::lookup::offices::warn_about_unreached_offices;
 use crate::lookup::people::{NameCache, new_person_id, person_id, person_id_to_restrict, person_ids};
 use crate::lookup::rooms::{labels, public_room_id, room_id, rooms};
 use crate::output::{Output, print, render};
 use crate::pages;
+
+/// How long `room create` looks for a room of the same name. An unreachable shard must not delay the command.
+const NAMESAKE_TIMEOUT: std::time::Duration = std::time::Duration::from_secs(2);
 
 impl From<RoleName> for Role {
     fn from(name: RoleName) -> Self {
@@ -53,6 +57,9 @@ pub(crate) async fn run(options: &ConnectArgs, repeat: &RetryArgs, command: Room
             let visibility = if public { Visibility::Public } else { Visibility::Private };
             let home = if company { SiteName::COMPANY } else { office.as_deref().unwrap_or_default() };
             let room = client.create_room_at(home, &name, &topic, visibility).await?;
+            if public {
+                warn_about_namesakes(&client, &room).await;
+            }
             return show_created(&client, options, room).await;
         }
         RoomCommand::List { public, invited } => {
@@ -83,6 +90,16 @@ pub(crate) async fn run(options: &ConnectArgs, repeat: &RetryArgs, command: Room
         RoomCommand::ShareHistory { room, stop } => client.share_history(&room_id(&client, &room).await?, stop).await,
         RoomCommand::RestrictPosting { room, stop } => {
             client.restrict_posting(&room_id(&client, &room).await?, stop).await
+        }
+        RoomCommand::Group { room, group, everyone, none } => {
+            let room = room_id(&client, &room).await?;
+            let group = match group {
+                Some(group) => room_group::find(&client, &group).await?,
+                None if everyone => room_group::EVERYONE.to_owned(),
+                None if none => String::new(),
+                None => return room_group::show(&client, options.output, &room).await,
+            };
+            client.set_room_group(&room, &group).await
         }
         RoomCommand::Topic { room, topic } => client.set_topic(&room_id(&client, &room).await?, &topic).await,
         RoomCommand::Invite { room, person, role, known } => {
@@ -117,6 +134,17 @@ pub(crate) async fn run(options: &ConnectArgs, repeat: &RetryArgs, command: Room
         warn_about_unreached_offices(&client).await;
     }
     show_commit(options, &commit?)
+}
+
+/// Warns if another public room has the new room's name. The room exists by now, so a failed lookup is ignored.
+async fn warn_about_namesakes(client: &Client, created: &Room) {
+    let is_namesake = |room: &Room| room.id != created.id && room.name.to_lowercase() == created.name.to_lowercase();
+    let listed = tokio::time::timeout(NAMESAKE_TIMEOUT, rooms(client, RoomFilter::Public)).await;
+    if let Ok(Ok(public)) = listed
+        && let Some(other) = public.into_iter().find(is_namesake)
+    {
+        eprintln!("warning: the public room {} has the same name, so commands need a room id", other.id);
+    }
 }
 
 /// Opens a DM with one user, a group DM with several users, or the caller's own notes.

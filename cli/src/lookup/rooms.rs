@@ -47,6 +47,7 @@ async fn titles_with(
     let mut names = NameCache::default();
     names.fetch(client, rooms.iter().flat_map(|room| room.peers.iter().chain([&room.peer])).map(String::as_str)).await;
     let title = |room: &Room| match room.peer.as_str() {
+        "" if room.abandoned => "(all others have left)".to_owned(),
         "" if room.group_talk && room.peers.is_empty() => "me".to_owned(),
         "" if room.group_talk => group_title(room.peers.iter().map(|peer| names.show(peer))),
         "" => room.name.clone(),

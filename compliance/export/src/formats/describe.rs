@@ -216,6 +216,8 @@ fn event_note(entry: &Entry, people: &People) -> String {
         "history_unshared" => "[stopped sharing the history with new members]".to_owned(),
         "posting_restricted" => "[restricted posting to owners]".to_owned(),
         "posting_opened" => "[allowed all members to post]".to_owned(),
+        "group_linked" => format!("[made the members follow the group {}]", entry.text("reason")),
+        "group_unlinked" => "[stopped the members from following a group]".to_owned(),
         "call_joined" => format!("[joined the call in message {target}]"),
         "hook_added" => match (entry.text("hook"), entry.content.get("url").map_or(entry.text("host"), String::as_str))
         {

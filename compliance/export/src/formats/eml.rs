@@ -36,6 +36,8 @@ const KINDS: &[&str] = &[
     "history_unshared",
     "posting_restricted",
     "posting_opened",
+    "group_linked",
+    "group_unlinked",
     "call_joined",
     "link_preview",
     "link_preview_removed",
