@@ -20,6 +20,7 @@ mod findings;
 mod growth;
 mod history;
 mod hooks;
+mod http;
 mod invariants;
 mod layout;
 mod leaders;

@@ -1,7 +1,8 @@
 //! Replies that are also shown in the room, link previews, drafts and statuses. They run beside the webhooks, whose
 //! workers also fetch the previews. Each room has an author, and a second member who saves drafts and sets statuses.
-//! An operator meanwhile runs [`imports`] into other rooms.
+//! An operator meanwhile runs [`imports`] into other rooms, and a sponsor runs [`admissions`].
 
+mod admissions;
 mod drafts;
 mod imports;
 mod invariants;
@@ -18,11 +19,7 @@ use rand::{RngExt, SeedableRng, rngs::StdRng};
 use tokio::time::sleep;
 
 use self::notes::RoomNotes;
-pub(crate) use self::{
-    invariants::check,
-    notes::Notes,
-    pages::{Site, policy},
-};
+pub(crate) use self::{invariants::check, notes::Notes, pages::Site};
 use crate::{features::call_with_retry, history::History, layout::router_url, net::connector, tokens::token};
 
 /// The first seed with this workload.
@@ -33,6 +30,11 @@ const PAUSE: Duration = Duration::from_millis(500);
 
 pub(crate) fn is_enabled(seed: u64) -> bool {
     (FIRST_SEED..crate::world::FIRST_SEED).contains(&seed) || crate::world::has_features(seed)
+}
+
+/// Returns the sections that the workload needs in the policy.
+pub(crate) fn policy() -> String {
+    pages::policy() + admissions::POLICY
 }
 
 /// A room and its users' clients.
@@ -55,7 +57,8 @@ pub(crate) async fn run(routers: usize, history: History, mut rng: StdRng) -> tu
         let (history, rng) = (history.clone(), StdRng::from_rng(&mut rng));
         Box::pin(async move { Box::pin(Room::enter(number, routers, history)).await?.run(rng).await })
     }));
-    tokio::try_join!(try_join_all(rooms), Box::pin(imports::run(routers, history, rng))).map(drop)
+    let admissions = Box::pin(admissions::run(routers, history.clone(), StdRng::from_rng(&mut rng)));
+    tokio::try_join!(try_join_all(rooms), admissions, Box::pin(imports::run(routers, history, rng))).map(drop)
 }
 
 async fn retry<T>(client: &Client, call: impl AsyncFn(Client) -> Result<T, ClientError>) -> Result<T, ClientError> {

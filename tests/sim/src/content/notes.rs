@@ -8,7 +8,7 @@ use std::{
 
 use hansard_client::v1::Event;
 
-use super::{ROOMS, imports};
+use super::{ROOMS, admissions, imports};
 
 /// The part of a URL or text that only drafts contain.
 pub(super) const DRAFT_MARKER: &str = "unsent";
@@ -17,6 +17,7 @@ pub(super) const DRAFT_MARKER: &str = "unsent";
 pub(crate) struct Notes {
     pub(super) rooms: BTreeMap<usize, RoomNotes>,
     pub(super) imports: imports::Notes,
+    pub(super) admissions: admissions::Notes,
     /// The URLs that the workers requested.
     pub(crate) fetched: Arc<Mutex<Vec<String>>>,
 }
@@ -88,7 +89,7 @@ pub(super) struct Listing {
 impl Notes {
     /// Whether all users are in their rooms, so that the faults can begin.
     pub(crate) fn is_ready(&self) -> bool {
-        self.rooms.len() == ROOMS && self.imports.has_connected
+        self.rooms.len() == ROOMS && self.imports.has_connected && self.admissions.room.is_some()
     }
 }
 
@@ -100,7 +101,7 @@ impl fmt::Display for Notes {
         let received = self.rooms.values().flat_map(|room| &room.received);
         write!(
             f,
-            "also_in_room={} previews={} deleted={} erased={} drafts={}/{} statuses={} {}",
+            "also_in_room={} previews={} deleted={} erased={} drafts={}/{} statuses={} guests={} group_moves={} {}",
             messages().filter(|message| message.also_in_room).count(),
             received.filter(|event| event.kind == "link_preview").count(),
             messages().filter(|message| message.is_deleted).count(),
@@ -108,6 +109,8 @@ impl fmt::Display for Notes {
             saves().filter(|save| save.seq.is_some()).count(),
             saves().count(),
             self.rooms.values().map(|room| room.statuses.len()).sum::<usize>(),
+            self.admissions.guests.len(),
+            self.admissions.moves,
             self.imports,
         )
     }

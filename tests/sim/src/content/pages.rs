@@ -14,7 +14,7 @@ use tokio::time::sleep;
 pub(super) const HOST: &str = "pages.example";
 
 /// Returns the policy section that allows previews of the site.
-pub(crate) fn policy() -> String {
+pub(super) fn policy() -> String {
     format!("[[link_preview_hosts]]\nhost = {HOST:?}\ninternal = true\n")
 }
 

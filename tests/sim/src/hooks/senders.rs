@@ -1,24 +1,16 @@
 //! A program that posts to a room's incoming webhooks over HTTP. It repeats each post with one delivery id, through
 //! random routers.
 
-use std::{io, time::Duration};
+use std::time::Duration;
 
 use rand::{RngExt, rngs::StdRng};
-use tokio::{
-    io::{AsyncReadExt, AsyncWriteExt},
-    time::{sleep, timeout},
-};
-use turmoil::net::TcpStream;
+use tokio::time::{sleep, timeout};
 
 use super::{
     must_stop,
     notes::{self, Post, PostOutcome, Url, UrlState},
 };
-use crate::{
-    history::History,
-    layout::{ROUTER_HTTP_PORT, router_name},
-    trace::note,
-};
+use crate::{history::History, http, trace::note};
 
 const RETRY: Duration = Duration::from_millis(200);
 
@@ -52,13 +44,13 @@ pub(super) async fn run(number: usize, routers: usize, history: History, mut rng
 
 /// Repeats a post until it is acknowledged or refused. One attempt in three often ends before its response arrives.
 async fn post(url: &Url, text: &str, routers: usize, rng: &mut StdRng) -> PostOutcome {
+    let (key, json) = (format!("idempotency-key: {}", text.replace(' ', "-")), format!(r#"{{"text":"{text}"}}"#));
     let mut refused = PostOutcome::Refused;
     loop {
         let millis = if rng.random_ratio(1, 3) { 5..300 } else { 1_000..4_000 };
         let (patience, router) = (Duration::from_millis(rng.random_range(millis)), rng.random_range(0..routers));
-        if let Ok(Ok(response)) = timeout(patience, attempt(router, &url.path, text)).await {
-            let status = response.split(' ').nth(1).and_then(|status| status.parse::<u16>().ok());
-            let body = response.split_once("\r\n\r\n").map_or("", |(_, body)| body);
+        if let Ok(Ok((status, body))) = timeout(patience, http::request(router, ("POST", &url.path), &key, &json)).await
+        {
             note(&format!("{text} at router{router}: {status:?} {body}"));
             match status {
                 Some(200) if body == "ok" => return PostOutcome::Acked,
@@ -69,20 +61,4 @@ async fn post(url: &Url, text: &str, routers: usize, rng: &mut StdRng) -> PostOu
         refused = PostOutcome::Unknown;
         sleep(RETRY).await;
     }
-}
-
-/// Returns the raw response.
-async fn attempt(router: usize, path: &str, text: &str) -> io::Result<String> {
-    let (address, body) = (format!("{}:{ROUTER_HTTP_PORT}", router_name(router)), format!(r#"{{"text":"{text}"}}"#));
-    let request = format!(
-        "POST {path} HTTP/1.1\r\nhost: {address}\r\nconnection: close\r\ncontent-type: application/json\r\n\
-         idempotency-key: {}\r\ncontent-length: {}\r\n\r\n{body}",
-        text.replace(' ', "-"),
-        body.len(),
-    );
-    let mut stream = TcpStream::connect(address.as_str()).await?;
-    stream.write_all(request.as_bytes()).await?;
-    let mut response = String::new();
-    stream.read_to_string(&mut response).await?;
-    Ok(response)
 }

@@ -10,7 +10,7 @@ use hansard_client::v1::Event;
 use hansard_domain::{Kind, RoomId};
 
 use super::{
-    imports,
+    admissions, imports,
     notes::{DRAFT_MARKER, Listing, Notes, RoomNotes, Save},
     pages::title_of,
     statuses::EMOJI,
@@ -43,6 +43,7 @@ const ALL: [(&str, Check); 9] = [
 pub(crate) fn check(notes: &Notes, evidence: &mut Evidence) -> Result<Vec<String>> {
     let fetched = notes.fetched.lock().unwrap_or_else(PoisonError::into_inner);
     let mut violations = imports::check(&notes.imports, &fetched, evidence);
+    violations.extend(admissions::check(&notes.admissions, evidence)?);
     for room in notes.rooms.values() {
         let mut take = |id: &str| evidence.rooms.remove(id).map(|room| room.entries).unwrap_or_default();
         let (entries, profile) = (take(&room.id), take(&RoomId::of_profile(room.users[1].parse()?).to_string()));
