@@ -11,6 +11,7 @@ import tempfile
 import traceback
 
 import scenarios
+from admissions import AdmissionWalk
 from company import Company, Refused
 from walk import Walk
 
@@ -35,8 +36,11 @@ def main():
     with tempfile.TemporaryDirectory() as data, Company(options.hansard, pathlib.Path(data)) as company:
         company.set_up()
         results = {scenario.__name__: run_scenario(company, scenario) for scenario in scenarios.ALL}
+        company.activate_policy()
         with concurrent.futures.ThreadPoolExecutor(8) as pool:
             reports = pool.map(lambda seed: Walk(company, seed).run(options.steps), seeds)
+            admissions = pool.map(lambda seed: AdmissionWalk(company, seed).run(options.steps), seeds)
+            results |= {f"admissions, seed {seed}": report for seed, report in zip(seeds, admissions, strict=True)}
             results |= {f"seed {seed}": report for seed, report in zip(seeds, reports, strict=True)}
     for name, failure in results.items():
         print(f"test {name} ... {'FAILED' if failure else 'ok'}\n{failure}".strip())

@@ -19,6 +19,12 @@ OPERATOR, APPROVER = "alice", "approver"
 # This name never resolves.
 PUSH_HOST = "push.invalid"
 POLICY = f"""
+outside_talks_to = ["dmz"]
+
+[guests]
+invited_by = ["dmz"]
+url = "https://partners.example.com"
+
 [segments.research]
 groups = ["Research"]
 
@@ -63,6 +69,12 @@ class Company(Cluster):
             "--no-search",
         )
         self.scim_deactivations = threading.Semaphore(8)
+        # The callers that must use the DMZ router.
+        self.guests = set()
+
+    def _access(self, caller):
+        address, headers = super()._access(caller)
+        return self.outside if caller in self.guests else address, headers
 
     def set_up(self):
         self.set_token(
@@ -146,12 +158,12 @@ class Company(Cluster):
 
 
 class Browser:
-    def __init__(self, company):
-        self.company, self.cookie = company, ""
+    def __init__(self, company, address=""):
+        self.company, self.address, self.cookie = company, address or company.address, ""
 
     def post(self, path, link="", **body):
         """Returns the refusal's reason, and the response or the refusal's metadata."""
-        address = self.company.address
+        address = self.address
         headers = {"origin": f"http://{address}", "cookie": self.cookie, "authorization": f"Bearer {link}"}
         status, headers, response = self.company.http(
             "POST", address, f"/v1/{path}", json.dumps(body).encode(), headers
@@ -168,4 +180,6 @@ class Browser:
         """Returns a token of the session, which also serves as the name of a caller."""
         token = (self.post("session/token")[1] or {}).get("token", "ended")
         self.company.set_token(token, token)
+        if self.address == self.company.outside:
+            self.company.guests.add(token)
         return token

@@ -286,15 +286,20 @@ def slack_update(sample: Sample, text: str) -> None:
     sample.cluster.call_slack_api(sample.author, "chat.update", channel=sample.room, ts=timestamp, text=text)
 
 
-def contact_request(name: str) -> Driver:
-    def write(sample: Sample, text: str) -> None:
+def contact_request(name: str, write: Step | None = None) -> Driver:
+    def ask_contact(sample: Sample, text: str) -> None:
         sample.call("AskContact", **{"name": unique(), "reason": "business", name: text})
 
     def reject(sample: Sample, _: str) -> None:
         (request,) = (each for each in sample.call("ListContacts")["asks"] if each.get(name) == sample.marker)
         sample.cluster.call(COLLEAGUE, "RefuseContact", ask=request["id"])
 
-    return Driver(write, reject, reaches_guests=False)
+    return Driver(write or ask_contact, reject, reaches_guests=False)
+
+
+def ask_room_access(sample: Sample, text: str) -> None:
+    room = sample.call("CreateRoom", name="room", visibility="VISIBILITY_PRIVATE")["room"]["id"]
+    sample.call("AskRoomAccess", room=room, person=sample.cluster.id("bob"), reason=text)
 
 
 DRIVERS = {
@@ -334,4 +339,5 @@ DRIVERS = {
     "/api/chat.update.text": Driver(slack_update),
     "AskContactRequest.name": contact_request("name"),
     "AskContactRequest.reason": contact_request("reason"),
+    "AskRoomAccessRequest.reason": contact_request("reason", ask_room_access),
 }

@@ -1,10 +1,11 @@
 """Tests the identifiers that users choose: the names of new accounts, and the ids in mentions."""
 
 import base64
+import datetime
 import hashlib
 import secrets
 
-from cluster import Cluster, Json, wait
+from cluster import Cluster, Json, Refused, wait
 from drivers import COLLEAGUE, TRADER, unique
 
 
@@ -32,6 +33,25 @@ class AccountNames:
         # A closed group DM keeps its members when a barrier separates them.
         self.group = cluster.call(COLLEAGUE, "OpenGroupTalk", people=[self.invited, cluster.id(TRADER)])["room"]["id"]
         cluster.call(operator, "CloseRoom", room=self.group, reason="test")
+
+    def invite(self, operator: str, sponsor: str) -> None:
+        """Writes the names of accounts that exist before their invitation is accepted. Content rules apply to each."""
+        ends = (datetime.datetime.now(datetime.UTC) + datetime.timedelta(days=1)).isoformat()
+        for caller, method, names, others in (
+            (operator, "InviteByEmail", ("name", "email"), {}),
+            (sponsor, "CreateGuest", ("name", "email", "organisation"), {"ends": ends}),
+        ):
+            values = {name: unique() for name in names}
+            self.authors |= dict.fromkeys(values.values(), self.cluster.id(caller))
+            for refused in (None, *names):
+                body = values | ({refused: unique("refuse")} if refused else {})
+                domain = f"{unique()}.example.com"
+                try:
+                    self.cluster.call(caller, method, **body | {"email": f"{body['email']}@{domain}"}, **others)
+                except Refused as error:
+                    assert refused and error.reason == "CONTENT_REFUSED", error
+                else:
+                    assert not refused, f"no content rule checks {method}.{refused}"
 
     def check_barrier(self) -> None:
         colleague_view, trader_view = (

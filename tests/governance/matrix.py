@@ -56,6 +56,7 @@ ERASURES = ("erasure", "erasure after replacement")
 POLICY = """
 outside_talks_to = ["sales", "nofiles", "staff"]
 approval = { by = ["staff", "trading"], days = 1 }
+guests = { invited_by = ["staff"], url = "https://partners.example.com" }
 wall = [{ name = "Barrier", between = ["research"], and = ["trading"] }]
 files = [{ name = "No files", from = ["nofiles"] }, { name = "No files to guests", from = ["sales"], to = ["outside"] }]
 content = [
@@ -335,6 +336,8 @@ class Matrix:
     def identifiers(self) -> None:
         check_mentions(self.cluster)
         self.account_names.check_barrier()
+        self.account_names.invite(OFFICER, COLLEAGUE)
+        self.wait_for_index()
         for name, user in self.account_names.authors.items():
             hits = str(self.search(name).get("hits"))
             assert name in hits and user in hits, f"{name} is not in the profile history of {user}: {hits}"

@@ -375,6 +375,7 @@ mod tests {
             ("第3回 git", "第 3 回 git"),
             ("ship it 🚀🎉 👍🏽 ❤️", "ship it 🚀 🎉 👍 ❤"),
             ("so\u{ad}ft", "soft"),
+            ("C++ C# c 1+1 issue#7", "c++ c# c 1 1 issue 7"),
             ("", ""),
             (" -- ?! \u{301}", ""),
         ] {
@@ -403,6 +404,7 @@ mod tests {
             ("東京都で会議", &["京都", "会"], "東[京都]で[会議]"),
             ("東京 tower", &["東京 tower"], "[東京 tower]"),
             ("Ein schönes Café", &["CAFE", "schon*"], "Ein [schönes] [Café]"),
+            ("Müller writes C++, not C", &["mueller", "c++"], "[Müller] writes [C++], not C"),
             ("nothing", &["", "??", "no"], "nothing"),
         ] {
             assert_eq!(marked(text, wanted), shown);

@@ -61,7 +61,21 @@ impl MailServer {
 }
 
 /// A running `hansard worker digest`, which is killed with SIGKILL on drop.
-struct DigestWorker(Child);
+pub(crate) struct DigestWorker(Child);
+
+impl DigestWorker {
+    /// Starts a mail server, and a worker that sends to it with links to `site`.
+    pub(crate) fn start(cluster: &Cluster, site: &str) -> (DigestWorker, MailServer) {
+        let (server, listener) = (MailServer::default(), TcpListener::bind("127.0.0.1:0").unwrap());
+        let mail = format!("smtp://{}", listener.local_addr().unwrap());
+        server.listen(listener);
+        let mut command = hansard();
+        command.args(["worker", "digest", "--config"]).arg(cluster.data().join("dev/worker.toml"));
+        command.args(["--smtp-url", &mail, "--smtp-plaintext", "--mail-from", "chat@example.com"]);
+        command.args(["--public-url", site, "--metrics-listen", "127.0.0.1:0"]).stdout(Stdio::null());
+        (DigestWorker(command.spawn().unwrap()), server)
+    }
+}
 
 impl Drop for DigestWorker {
     fn drop(&mut self) {
@@ -258,22 +272,7 @@ async fn password_reset_link_is_emailed_or_needs_second_operator() {
     }
     cluster.restart();
     let site = cluster.ready.routers[0].url.clone();
-    let (server, listener) = (MailServer::default(), TcpListener::bind("127.0.0.1:0").unwrap());
-    let mail = format!("smtp://{}", listener.local_addr().unwrap());
-    server.listen(listener);
-    let mut digest_worker = hansard();
-    digest_worker.args(["worker", "digest", "--config"]).arg(cluster.data().join("dev/worker.toml"));
-    digest_worker.args([
-        "--smtp-url",
-        &mail,
-        "--smtp-plaintext",
-        "--mail-from",
-        "chat@example.com",
-        "--public-url",
-        &site,
-    ]);
-    let _worker =
-        DigestWorker(digest_worker.args(["--metrics-listen", "127.0.0.1:0"]).stdout(Stdio::null()).spawn().unwrap());
+    let (_worker, server) = DigestWorker::start(&cluster, &site);
 
     // Alice's SCIM token set the address, so only another operator can have a link sent to it.
     let otto = crate::caller::Caller::operator(&cluster, "otto");

@@ -2,6 +2,7 @@
 
 use serde_json::{Value, json};
 
+use crate::caller::Caller;
 use crate::harness::{Browser, Cluster, ExtraRouter, Hook, Page, get, metric, post_json, request_id, shared};
 
 fn create_room(cluster: &Cluster, owner: &str, name: &str) -> String {
@@ -155,8 +156,23 @@ fn slack_api_posts_updates_and_links_with_a_bots_token() {
         format!("{site}/rooms/{room}/{seq}")
     );
 
+    // As in Slack, an update keeps the part that it omits.
+    let update = |mut body: Value| {
+        (body["channel"], body["ts"]) = (json!(room), json!(ts));
+        call("chat.update", body)["text"].clone()
+    };
+    assert_eq!(update(json!({"attachments": [{"text": "disk"}]})), "resolved\n> disk");
+    assert_eq!(update(json!({"text": "closed"})), "closed\n> disk");
+    assert_eq!(update(json!({"text": "closed", "attachments": []})), "closed");
+    let owner = Caller::new(cluster, "hilde").id;
+    let direct = call("chat.postMessage", json!({"channel": owner, "text": "for you"}));
+    assert_eq!(events(cluster, "hilde", direct["channel"].as_str().unwrap(), "message")[0]["text"], "for you");
+
+    // A new room of the same name does not take the bot's messages, or break them.
     let namesake = create_room(cluster, "hilde", "ops");
     cluster.run("hilde", 0, &["room", "invite", &namesake, "Zabbix bot"]);
+    assert_eq!(call("chat.postMessage", json!({"channel": "ops", "text": "as before"}))["channel"], room);
+    assert_eq!(call("chat.postMessage", json!({"channel": namesake, "text": "here too"}))["ok"], true);
     for (method, body, error) in [
         ("chat.postMessage", json!({"channel": "ops", "text": "ambiguous"}), "channel_not_found"),
         ("chat.postMessage", json!({"channel": room}), "no_text"),
@@ -167,7 +183,7 @@ fn slack_api_posts_updates_and_links_with_a_bots_token() {
         let refused = call(method, body);
         assert_eq!((&refused["ok"], &refused["error"]), (&json!(false), &json!(error)), "{refused}");
     }
-    assert_eq!(events(cluster, "hilde", &room, "message").len(), 2);
+    assert_eq!(events(cluster, "hilde", &room, "message").len(), 3);
 }
 
 #[test]

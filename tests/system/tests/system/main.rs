@@ -47,6 +47,7 @@ mod import;
 mod import_api;
 mod import_compliance;
 mod indirect_leaks;
+mod invitations;
 mod isolated_office;
 mod keys;
 mod layout;

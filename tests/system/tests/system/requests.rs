@@ -9,10 +9,13 @@ use hansard_proto::v1::{
     SetRoomTopicRequest, SetRoomTopicResponse, Visibility,
 };
 use prost::{Message, Name};
+use serde_json::json;
 
 use crate::{
     both,
+    caller::{Caller, text},
     harness::{Over, Person, reason, request_id, shared},
+    people::http_at,
 };
 
 both! {
@@ -157,4 +160,41 @@ async fn user_scoped_request_id_cannot_be_reused_for_another_request(over: Over)
     };
     let refused: Result<CreateRoomResponse, _> = there.call("RoomService/CreateRoom", &create).await;
     assert_eq!(reason(&refused.unwrap_err()), "REQUEST_REUSED");
+}
+
+// Promise retries-are-safe: A refusal is final, however many others precede it.
+#[test]
+fn refused_request_stays_refused_after_many_refusals() {
+    let [owner, member] = ["rita", "ralf"].map(|name| Caller::new(shared(), name));
+    let room = owner.room("notices", "PRIVATE", &[&member]);
+    owner.ok("RoomService/RestrictPosting", json!({"room": room}));
+    let send = |id: &str| {
+        let request = json!({"requestId": id, "room": room, "text": "hello"});
+        http_at(&member.router, "POST", "/v1/call/MessageService/SendMessage", &member.token, &request).0
+    };
+    let ids: Vec<String> = (0..12).map(|_| request_id()).collect();
+    let refusals: Vec<u16> = ids.iter().map(|id| send(id)).collect();
+    assert!(refusals.iter().all(|status| *status == 403), "{refusals:?}");
+    owner.ok("RoomService/RestrictPosting", json!({"room": room, "stop": true}));
+    assert_eq!((send(&ids[11]), send(&request_id())), (403, 200));
+}
+
+#[test]
+fn simultaneous_opens_give_one_group_dm() {
+    let members = ["gail", "gert", "gino"].map(|name| Caller::new(shared(), name));
+    let ids = members.each_ref().map(|member| member.id.clone());
+    let open = |member: &Caller| {
+        let others: Vec<&String> = ids.iter().filter(|id| **id != member.id).collect();
+        text(&member.ok("RoomService/OpenGroupTalk", json!({"people": others}))["room"]["id"])
+    };
+    let rooms = std::thread::scope(|scope| {
+        members.each_ref().map(|member| scope.spawn(|| open(member))).map(|opening| opening.join().unwrap())
+    });
+    assert!(rooms.iter().all(|room| *room == rooms[0]), "{rooms:?}");
+
+    for member in &members[1..] {
+        member.ok("RoomService/LeaveRoom", json!({"room": rooms[0]}));
+    }
+    assert_eq!(members[0].ok("RoomService/GetRoom", json!({"room": rooms[0]}))["room"]["abandoned"], true);
+    assert_ne!(shared().run("gail", 0, &["dm", "gail"]).trim(), rooms[0], "the user's notes are another room");
 }

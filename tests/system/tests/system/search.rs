@@ -172,3 +172,16 @@ async fn lost_search_index_is_rebuilt_and_standalone_worker_serves_search() {
     let log = std::fs::read_to_string(cluster.data().join("logs/node1.log")).unwrap();
     assert!(!log.contains("panic, exiting"), "{log}");
 }
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn search_tells_languages_apart_and_finds_spelt_out_umlauts() {
+    let mut alice = Person::connect(shared(), Over::Grpc, 0, "alice").await;
+    let (word, room) = (format!("w{}", request_id()), alice.create_room("languages", Visibility::Private).await.id);
+    for text in ["in C", "in C#", "Müller writes C++"] {
+        alice.say(&room, &format!("{word} {text}")).await;
+    }
+    first_hit(&mut alice, &format!("{word} writes")).await;
+    for (text, seqs) in [("c++", &[4][..]), ("C#", &[3]), ("c", &[4, 3, 2]), ("Mueller", &[4]), ("Muller", &[4])] {
+        assert_eq!(hit_seqs(&mut alice, &format!("{word} {text}")).await, seqs, "{text}");
+    }
+}
