@@ -4,17 +4,17 @@ import type { VNode } from 'preact';
 import { useEffect } from 'preact/hooks';
 import { addressedCount } from '../model/sidebar.ts';
 import { isUnlisted } from '../shared/messages.ts';
-import { blockedPerson } from './blocked.ts';
+import { blockedPerson, refusedAccess } from './blocked.ts';
 import { CallOverlays, callSettings } from './calls/lazy.ts';
 import { creating } from './creating.ts';
 import { IsolationBanner } from './offices/lazy.ts';
-import { organise, organising } from './organise/open.ts';
+import { organising } from './organise/open.ts';
 import { Palette, palette } from './palette.tsx';
 import { isOutdated } from './release.ts';
 import { showError } from './room/actions.ts';
 import { RoomPage } from './room/room-page.tsx';
 import { titleOf } from './room/title.tsx';
-import { navigate, route } from './route.ts';
+import { navigate, queryParams, route } from './route.ts';
 import { reminding } from './saved.ts';
 import { canSearch } from './server.ts';
 import { link, me, office, question, roomOf, rooms, roomsKnown, sumOverRooms, unsent } from './session.ts';
@@ -24,9 +24,9 @@ import { SignIn } from './sign-in.tsx';
 import { branding } from './sign-in-methods.ts';
 import { isEditingStatus, pendingAvailability } from './status-menu.tsx';
 import { Icon } from './ui/icon.tsx';
-import { commandKey, hasCommand, isMac, isNarrow, isTouch, letterOf } from './ui/keys.ts';
+import { hasCommand, isMac, isNarrow, letterOf } from './ui/keys.ts';
 import { lazy } from './ui/lazy.tsx';
-import { Empty, Loading } from './ui/states.tsx';
+import { Loading } from './ui/states.tsx';
 import { Toast } from './ui/toast.tsx';
 import { markAllRead } from './unread.ts';
 import { t } from './words.ts';
@@ -55,6 +55,8 @@ const Rules = lazy(async () => (await import('./operate/operate.tsx')).Rules);
 const PendingPage = lazy(async () => (await import('./operate/operate.tsx')).PendingPage);
 const People = lazy(async () => (await import('./operate/operate.tsx')).People);
 const Join = lazy(async () => (await import('./more.ts')).Join);
+const Welcome = lazy(async () => (await import('./more.ts')).Welcome);
+const RoomAccessDialog = lazy(async () => (await import('./guests/room-access.tsx')).RoomAccessDialog, true);
 
 const LAST_ROOM_KEY = 'hansard.last-room';
 
@@ -78,6 +80,7 @@ export function App(): VNode {
       {isEditingStatus.value && <StatusDialog />}
       {organising.value && <OrganiseDialog what={organising.value} />}
       {blockedPerson.value && <BlockedDialog />}
+      {refusedAccess.value && <RoomAccessDialog {...refusedAccess.value} />}
       {question.value && <QuestionDialog />}
       {reminding.value && <RemindDialog place={reminding.value} />}
       {shortcuts.value && <ShortcutsDialog />}
@@ -134,31 +137,15 @@ function Content(): VNode {
   }
 }
 
-/** Redirects to the last opened room. On a phone, the room list is the start page instead. */
+/** Redirects to the last opened room. On a phone, the room list is the start page instead, except at `/?first`. */
 function Home(): VNode {
   const known = rooms.value.filter(room => !isUnlisted(room));
   const last = localStorage.getItem(LAST_ROOM_KEY);
   const next = known.find(({ id }) => id === last) ?? known.find(({ archived }) => !archived) ?? known[0];
   useEffect(() => {
-    if (next && !isNarrow()) navigate(`/rooms/${next.id}`, true);
+    if (next && (!isNarrow() || queryParams().has('first'))) navigate(`/rooms/${next.id}`, true);
   }, [next]);
-  if (!roomsKnown.value || next) return <Loading />;
-  return (
-    <Empty title={t('welcome')} text={t('welcome-text')}>
-      <div class="buttons">
-        <a class="button primary" href="/browse">
-          {t('browse')}
-        </a>
-        <button type="button" class="button" onClick={() => organise({ kind: 'new-message' })}>
-          {t('write-somebody')}
-        </button>
-        <button type="button" class="button" onClick={() => (creating.value = true)}>
-          {t('create-room')}
-        </button>
-      </div>
-      {!isTouch() && <small>{t('welcome-keys', { jump: commandKey('K'), keys: commandKey('/') })}</small>}
-    </Empty>
-  );
+  return !roomsKnown.value || next ? <Loading /> : <Welcome />;
 }
 
 function Offline(): VNode {

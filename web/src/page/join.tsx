@@ -1,8 +1,9 @@
-// Accepts an invitation: the user chooses a password or creates a passkey, and is signed in. The link's secret is in
-// the URL fragment, which browsers do not send to servers.
+// Accepts an invitation or a password reset link: the user chooses a password or creates a passkey, and is signed in.
+// The link's secret is in the URL fragment, which browsers do not send to servers.
 import type { VNode } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
 import { faultOf, Refused } from '../session/fault.ts';
+import { ForgottenPassword } from './forgotten-password.tsx';
 import { addPasskey } from './passkey.ts';
 import { showError } from './room/actions.ts';
 import { textOf } from './room/open-room.ts';
@@ -11,6 +12,7 @@ import { type Challenge, SecondFactor } from './second-factor/lazy.ts';
 import { beginSignedIn } from './session.ts';
 import { Card } from './sign-in.tsx';
 import { hasPasskeys, post, readMethodsAtPublicOrigin } from './sign-in-methods.ts';
+import { stripBidi } from './ui/name.ts';
 import { Loading } from './ui/states.tsx';
 import { t } from './words.ts';
 
@@ -19,11 +21,26 @@ const MIN_PASSWORD_LENGTH = 10;
 interface Invitation {
   company?: string;
   name?: string;
+  /** The suggested user name, or the existing one for a reset. */
   email?: string;
+  /** The inviter's name. */
+  by?: string | null;
+  /** Whether the link resets the password of an existing account. */
+  reset?: boolean;
 }
 
 export function Join(): VNode {
-  const [secret] = useState(() => location.hash.slice(1));
+  const [secret, setSecret] = useState(() => location.hash.slice(1));
+  // A link that is opened in this tab changes only the fragment, which does not reload the page.
+  useEffect(() => {
+    const update = (): void => setSecret(location.hash.slice(1));
+    addEventListener('hashchange', update);
+    return () => removeEventListener('hashchange', update);
+  }, []);
+  return secret ? <Accept key={secret} secret={secret} /> : <ForgottenPassword />;
+}
+
+function Accept({ secret }: { secret: string }): VNode {
   const [invited, setInvited] = useState<Invitation>();
   const [fault, setFault] = useState('');
   const [mayPasskey, setMayPasskey] = useState(false);
@@ -34,7 +51,7 @@ export function Join(): VNode {
     fetch('/v1/invitation', { headers }).then(
       async response => {
         if (response.ok) setInvited((await response.json()) as Invitation);
-        else setFault(await messageIn(response));
+        else setFault(response.status === 401 ? t('invitation-over-text') : await messageIn(response));
       },
       () => setFault(t('no-network')),
     );
@@ -47,7 +64,7 @@ export function Join(): VNode {
   const enter = async (account: string): Promise<void> => {
     const isMade = !byPasskey || (await makePasskey(account));
     beginSignedIn();
-    navigate(isMade ? '/' : '/settings', true);
+    navigate(isMade ? '/?first' : '/settings', true);
   };
   const submit = async (event: SubmitEvent): Promise<void> => {
     event.preventDefault();
@@ -67,12 +84,14 @@ export function Join(): VNode {
       if (!(error instanceof Refused)) return setFault(t('no-network'));
       const { reason, secret } = error.fault;
       if (reason.startsWith('SECOND_FACTOR')) setChallenge({ account, secret, send: secret ? signIn : accept });
+      else if (reason === 'BAD_NAME') setFault(t('join-bad-name'));
       else setFault(textOf(error.fault) || t('sign-in-failed'));
     }
   };
 
-  if (!invited) return fault ? <Card title={t('invitation-over')}>{<p class="quiet">{fault}</p>}</Card> : <Loading />;
-  const title = t('join-company', { company: invited.company || 'Hansard' });
+  if (!invited) return fault ? <Unusable fault={fault} /> : <Loading />;
+  const { reset = false, by } = invited;
+  const title = reset ? t('reset-choose') : t('join-company', { company: invited.company || 'Hansard' });
   if (challenge) {
     return (
       <Card title={title}>
@@ -87,17 +106,28 @@ export function Join(): VNode {
   return (
     <Card title={title}>
       <form class="fields" onSubmit={event => void submit(event)}>
+        {by && !reset && <p>{t('invited-by', { name: stripBidi(by) })}</p>}
+        {!reset && (
+          <label>
+            {t('profile-name')}
+            <input name="name" required defaultValue={invited.name} maxlength={128} autocomplete="name" />
+          </label>
+        )}
         <label>
-          {t('profile-name')}
-          <input name="name" required defaultValue={invited.name} maxlength={128} autocomplete="name" />
-        </label>
-        <label>
-          {t('user-name-to-be')}
-          <input name="user_name" required defaultValue={invited.email} maxlength={256} autocomplete="username" />
+          {t(reset ? 'user-name' : 'user-name-to-be')}
+          <input
+            name="user_name"
+            required
+            readonly={reset}
+            defaultValue={invited.email}
+            maxlength={256}
+            autocomplete="username"
+            autocapitalize="none"
+          />
         </label>
         {!byPasskey && (
           <label>
-            {t('password')}
+            {t(reset ? 'password-new' : 'password')}
             <input
               name="password"
               type="password"
@@ -119,9 +149,21 @@ export function Join(): VNode {
           </p>
         )}
         <button type="submit" class="button primary">
-          {t('join')}
+          {t(reset ? 'reset-save' : 'join')}
         </button>
       </form>
+    </Card>
+  );
+}
+
+/** Users often open their invitation again in order to return, so this leads to the sign-in page. */
+function Unusable({ fault }: { fault: string }): VNode {
+  return (
+    <Card title={t('invitation-over')}>
+      <p class="quiet">{fault}</p>
+      <a class="button primary" href="/">
+        {t('sign-in')}
+      </a>
     </Card>
   );
 }

@@ -19,5 +19,6 @@ export { RemindDialog, SavedPage } from './saved-page.tsx';
 export { Search } from './search/search.tsx';
 export { Settings } from './settings/settings.tsx';
 export { ShortcutsDialog } from './shortcuts-dialog.tsx';
+export { Welcome } from './welcome.tsx';
 
 await loadTranslations(import.meta.glob<string>('./more/words/*.ftl', { query: '?raw', import: 'default' }));

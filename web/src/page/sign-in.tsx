@@ -151,7 +151,7 @@ function Password({ onSubmit }: { onSubmit: (body: { name: string; password: str
       <button type="submit" class="button primary" disabled={isBusy}>
         {t('sign-in')}
       </button>
-      <small>{t('password-forgotten')}</small>
+      <a href="/join">{t('password-forgotten')}</a>
     </form>
   );
 }

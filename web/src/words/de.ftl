@@ -71,9 +71,6 @@ draft = Entwurf
 something-not-sent = Eine Nachricht wurde nicht gesendet
 people = Personen
 pages = Mehr
-welcome = Willkommen
-welcome-text = Räume ordnen Unterhaltungen nach Team oder Thema. Treten Sie einem Raum bei oder senden Sie eine Direktnachricht.
-welcome-keys = Mit { $jump } wechseln Sie zu einem Raum oder einer Person. { $keys } zeigt alle Tastenkürzel.
 cannot-show = Inhalt nicht verfügbar
 topic = Thema
 
@@ -284,7 +281,7 @@ set-status = Status festlegen
 sign-out = Abmelden
 
 ## Anmelden
-password-forgotten = Passwort vergessen? Wenden Sie sich an Ihre IT.
+password-forgotten = Passwort vergessen?
 sign-in-to = Bei { $company } anmelden
 sign-in = Anmelden
 continue-with = Weiter mit { $provider }
@@ -320,6 +317,9 @@ profile = Profil
 profile-name = Name
 profile-title = Position
 profile-office = Standort
+invitation-pending = Eingeladen, aber noch nicht beigetreten
+profile-organisation = Organisation
+profile-sponsor = Betreut von
 department = Abteilung
 email = E-Mail
 their-time = Ortszeit
@@ -398,5 +398,4 @@ refused-own-act = Eine andere Person muss Ihren Antrag genehmigen.
 refused-act-ended = Dieser Antrag ist bereits abgeschlossen.
 refused-wrong-zone = Diese Adresse ist nur für interne Benutzer. Melden Sie sich unter der Adresse an, die Sie erhalten haben.
 refused-sign-in-refused = Anmeldung fehlgeschlagen. Prüfen Sie Ihre Angaben oder wählen Sie eine andere Anmeldemethode.
-refused-bad-password = Dieses Passwort ist nicht erlaubt. Wählen Sie ein längeres, das schwer zu erraten ist.
 refused-bad-name = Dieser Name ist nicht erlaubt.

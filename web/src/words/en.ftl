@@ -71,9 +71,6 @@ draft = Draft
 something-not-sent = A message was not sent
 people = People
 pages = More
-welcome = Welcome
-welcome-text = Rooms organise conversations by team or topic. To get started, join a room or send a direct message.
-welcome-keys = Press { $jump } to jump to a room or person, or { $keys } for all keyboard shortcuts.
 cannot-show = Content unavailable
 topic = Topic
 
@@ -284,7 +281,7 @@ set-status = Set a status
 sign-out = Sign out
 
 ## Signing in
-password-forgotten = Forgot your password? Contact your IT team.
+password-forgotten = Forgot your password?
 sign-in-to = Sign in to { $company }
 sign-in = Sign in
 continue-with = Continue with { $provider }
@@ -322,6 +319,9 @@ profile = Profile
 profile-name = Name
 profile-title = Job title
 profile-office = Office
+invitation-pending = Invited, but has not accepted yet
+profile-organisation = Organisation
+profile-sponsor = Sponsor
 department = Department
 email = E-mail
 their-time = Local time

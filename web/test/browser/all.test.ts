@@ -25,6 +25,7 @@ import { saved } from './saved.ts';
 import { screenshots } from './screenshots.ts';
 import { search } from './search.ts';
 import { signIn } from './sign-in.ts';
+import { sponsors } from './sponsors.ts';
 import { threads } from './threads.ts';
 import { touch } from './touch.ts';
 import { webhooks } from './webhooks.ts';
@@ -81,6 +82,7 @@ describe('in the browser', () => {
     webhooks(world);
     linkPreviews(world);
     notice(world);
+    sponsors(world);
   });
   test('no page reported an error', () => assert.deepEqual(people.errors, []));
 });

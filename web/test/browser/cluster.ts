@@ -8,6 +8,7 @@ import { setTimeout as wait } from 'node:timers/promises';
 import { promisify } from 'node:util';
 import { preview } from 'vite';
 import type { EventJson } from '../../src/shared/messages.ts';
+import { type Mail, startMail } from './mail.ts';
 import { type Router, startRouter, startSignInRouter } from './routers.ts';
 
 const TIMEOUT_MS = 30_000;
@@ -61,6 +62,11 @@ export class Cluster {
   /** Starts an extra router with the first router's settings, overridden by `flags`. */
   startRouter(flags: Record<string, string>): Promise<Router> {
     return startRouter(join(this.data, 'dev/router1.toml'), flags);
+  }
+
+  /** Starts a digest worker, and a mail server that receives its e-mails. */
+  startMail(): Promise<Mail> {
+    return startMail(join(this.data, 'dev/worker.toml'), this.routerUrl(0));
   }
 
   /** Returns a router's base URL for API calls. */

@@ -1,13 +1,15 @@
-// Lists the contacts that the policy requires approval for: the user's own, or all of them for an approver.
+// Lists the contacts that the policy requires approval for: the user's own, or all of them for an approver. Also
+// lists the user's guests.
 import type { VNode } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
 import type { ContactAskJson, ContactJson, ListContactsResponseJson } from '../../gen/hansard/v1/policy_pb.ts';
 import { dateOf } from '../../model/time.ts';
 import { Refused } from '../../session/fault.ts';
+import { GuestList } from '../guests/guest-list.tsx';
 import { expiryIn, LastDay } from '../operate/last-day.tsx';
 import { showError } from '../room/actions.ts';
 import { titleOf } from '../room/title.tsx';
-import { call, me, personOf, request, roomOf } from '../session.ts';
+import { call, level, me, personOf, request, roomOf } from '../session.ts';
 import { Avatar } from '../ui/avatar.tsx';
 import { FormDialog } from '../ui/form-dialog.tsx';
 import { nameOf } from '../ui/name.ts';
@@ -15,8 +17,6 @@ import { Page } from '../ui/page.tsx';
 import { Empty, Loading } from '../ui/states.tsx';
 import { t } from '../words.ts';
 import { type Change, ContactRequest, changeContact } from './contact-request.tsx';
-
-const MAX_PAGES = 20;
 
 interface ContactList {
   contacts: ContactJson[];
@@ -28,13 +28,12 @@ interface ContactList {
 export async function readContacts(all: boolean): Promise<ContactList> {
   const found: ContactList = { contacts: [], asks: [], approves: all };
   let pageToken = '';
-  for (let page = 0; page < MAX_PAGES; page++) {
+  do {
     const response = await call<ListContactsResponseJson>('PolicyService/ListContacts', { all, pageToken });
     found.contacts.push(...(response.contacts ?? []));
     found.asks.push(...(response.asks ?? []));
     pageToken = response.nextPageToken ?? '';
-    if (!pageToken) break;
-  }
+  } while (pageToken);
   return found;
 }
 
@@ -59,7 +58,7 @@ export function Contacts(): VNode {
           <ContactRequest key={ask.id} ask={ask} approves={approves} change={change} />
         ))}
         {contacts.map(contact => {
-          const { person = '', other = '', room = '', until, by = '' } = contact;
+          const { person = '', other = '', room = '', until, by = '', withHistory } = contact;
           const shown = person === me.value && other ? other : person;
           const people = [person, other].filter(id => id && (approves || id !== me.value));
           const names = people.map(id => nameOf(personOf(id).value));
@@ -74,6 +73,7 @@ export function Contacts(): VNode {
                 <small>
                   {t('contact-by', { name: nameOf(personOf(by).value) })}
                   {until && ` · ${t('until-day', { day: dateOf(Date.parse(until)) })}`}
+                  {withHistory && ` · ${t('access-with-history')}`}
                 </small>
               </div>
               <div class="beside">
@@ -91,6 +91,7 @@ export function Contacts(): VNode {
         })}
       </ul>
       {!asks.length && !contacts.length && <Empty title={t('no-contacts')} text={t('no-contacts-text')} />}
+      {level.value >= 5 && <GuestList />}
     </Page>
   );
 }

@@ -20,7 +20,7 @@ import { Avatar, Outsider, PersonName } from '../ui/avatar.tsx';
 import { FormDialog } from '../ui/form-dialog.tsx';
 import { Icon } from '../ui/icon.tsx';
 import { lazy } from '../ui/lazy.tsx';
-import { detailsOf, nameOf } from '../ui/name.ts';
+import { detailsOf, nameOf, stripBidi } from '../ui/name.ts';
 import { MenuItem, Popup } from '../ui/popup.tsx';
 import { Line } from '../ui/text.tsx';
 import { t } from '../words.ts';
@@ -199,6 +199,11 @@ function Topic({ id, mayChange }: { id: string; mayChange: boolean }): VNode | n
   );
 }
 
+function Organisation({ id }: { id: string }): VNode | null {
+  const name = personOf(id).value?.organisation;
+  return name ? <span class="organisation">{stripBidi(name)}</span> : null;
+}
+
 interface MembersProps {
   id: string;
   count: number;
@@ -240,6 +245,7 @@ function Members({ id, count, isOwner, isInviting }: MembersProps): VNode {
               <span class="name">
                 <PersonName id={person} />
                 <StatusEmoji id={person} />
+                <Organisation id={person} />
               </span>
               <Outsider id={person} />
               {hasNamesake(person) && <small>{detailsOf(personOf(person).value)}</small>}

@@ -9,6 +9,7 @@ import { hasLevel3, isOperator } from '../server.ts';
 import { me, personOf, presenceOf, rereadPerson } from '../session.ts';
 import { Avatar, Outsider, PersonName } from '../ui/avatar.tsx';
 import { Icon } from '../ui/icon.tsx';
+import { nameOf, stripBidi } from '../ui/name.ts';
 import { t } from '../words.ts';
 
 export function PersonCard({ id }: { id: string }): VNode {
@@ -18,6 +19,8 @@ export function PersonCard({ id }: { id: string }): VNode {
   const status = describeStatus(person);
   const time = useLocalTime(person?.timeZone ?? '');
   const facts: [string, string | undefined][] = [
+    [t('profile-organisation'), stripBidi(person?.organisation ?? '')],
+    [t('profile-sponsor'), person?.sponsor && nameOf(personOf(person.sponsor).value)],
     [t('profile-office'), person?.office],
     [t('department'), person?.department],
     [t('email'), person?.email],
@@ -29,6 +32,7 @@ export function PersonCard({ id }: { id: string }): VNode {
       <h3>
         <PersonName id={id} /> <Outsider id={id} />
       </h3>
+      {person?.invitationPending && <p class="quiet">{t('invitation-pending')}</p>}
       {person?.title && <p class="quiet">{person.title}</p>}
       {status && <p>{status}</p>}
       {word && (

@@ -4,9 +4,10 @@ import { useEffect, useState } from 'preact/hooks';
 import type { Room } from '../../shared/messages.ts';
 import { showError } from '../room/actions.ts';
 import { refuseTakenName } from '../room-name.ts';
-import { request } from '../session.ts';
+import { level, request } from '../session.ts';
 import { FormDialog } from '../ui/form-dialog.tsx';
 import { t } from '../words.ts';
+import { RoomGroup } from './room-group.tsx';
 
 /** No callback is needed: the change arrives as a room event, for its author as for all other members. */
 const noop = (): void => undefined;
@@ -40,6 +41,7 @@ export function RoomChanges({ room }: { room: Room }): VNode | null {
       ) : (
         <Rename room={room} />
       )}
+      {!archived && !peers && level.value >= 5 && <RoomGroup key={id} room={room} />}
       {!archived && !peers && [access(), change('archive-room', 'archive-room-text', 'ArchiveRoom')]}
     </div>
   );

@@ -40,6 +40,21 @@ mark-room-read = Als gelesen markieren
 invite-group = Mitglieder von { $name } einladen
 group-is-here = Alle Mitglieder der Gruppe sind bereits in diesem Raum.
 group-invited = Eingeladen: { $done } von { $all }
+group-and-others = { $names } und { $others } weitere
+group-stop = Anhalten
+request-approval = Genehmigung anfragen
+room-group = Automatische Mitgliedschaft
+room-group-label = Mitglieder folgen
+room-group-none = Keiner Gruppe
+room-group-everyone = Allen (Standardraum)
+room-group-text = { $effect ->
+        [everyone] Alle jetzigen und künftigen Mitarbeitenden werden hinzugefügt. Wer den Raum verlässt, wird nicht erneut hinzugefügt.
+        [public] Die jetzigen und künftigen Mitglieder der Gruppe werden hinzugefügt. Aus einem öffentlichen Raum wird niemand entfernt.
+        [private] Die jetzigen und künftigen Mitglieder der Gruppe werden hinzugefügt. Wer die Gruppe verlässt, wird aus dem Raum entfernt. Andere Mitglieder bleiben.
+       *[none] Niemand wird automatisch hinzugefügt oder entfernt. Die jetzigen Mitglieder bleiben.
+    }
+room-follows-everyone = Alle Mitarbeitenden werden automatisch hinzugefügt.
+room-follows-group = Die Mitglieder folgen der Gruppe { $name }.
 owners-post = Nur Besitzer können posten
 owners-post-text = Andere Mitglieder können weiterhin in Threads antworten, reagieren und Lesebestätigungen abgeben.
 rename-room = Umbenennen
@@ -58,6 +73,10 @@ history-is-shared = Neue Mitglieder sehen frühere Nachrichten.
 history-not-shared = Neue Mitglieder sehen keine früheren Nachrichten.
 
 ## Räume
+welcome = Willkommen
+welcome-text = Räume ordnen Unterhaltungen nach Team oder Thema. Treten Sie einem Raum bei oder senden Sie eine Direktnachricht.
+welcome-keys = Mit { $jump } wechseln Sie zu einem Raum oder einer Person. { $keys } zeigt alle Tastenkürzel.
+welcome-guest = Sie sind noch in keinem Raum. Er erscheint hier, sobald Sie hinzugefügt werden. Falls das lange dauert, fragen Sie die Person, die Sie eingeladen hat.
 filter-rooms = Nach Name oder Thema filtern
 invited-back = Sie wurden erneut eingeladen
 no-public-rooms = Es gibt noch keine öffentlichen Räume.
@@ -218,8 +237,23 @@ licences = Open-Source-Lizenzen
 
 ## Einladungen
 invitation-over = Diese Einladung kann nicht verwendet werden
+invitation-over-text = Dieser Link ist abgelaufen oder wurde bereits verwendet. Wenn Sie ein Konto haben, melden Sie sich an. Bitten Sie andernfalls die Person, die Sie eingeladen hat, um einen neuen Link.
+join-bad-name = Dieser Benutzername ist nicht erlaubt. Verwenden Sie die E-Mail-Adresse, an die Ihre Einladung ging.
+refused-bad-password = Dieses Passwort ist nicht erlaubt. Wählen Sie ein längeres, das schwer zu erraten ist.
 join-company = { $company } beitreten
 password-hint = Mindestens { $characters } Zeichen.
+invited-by = { $name } hat Sie eingeladen.
+
+## Password resets
+reset-title = Passwort zurücksetzen
+reset-text = Gäste können einen Link per E-Mail anfordern. Mitarbeitende wenden sich an ihre IT.
+reset-send = Link senden
+reset-failed = Der Link konnte nicht angefordert werden. Versuchen Sie es erneut oder wenden Sie sich an die Person, die Sie eingeladen hat.
+reset-requested = Falls ein Gastkonto diesen Benutzernamen hat, ist ein Link an dessen E-Mail-Adresse unterwegs.
+reset-no-email = Falls in einigen Minuten keine E-Mail ankommt, prüfen Sie den Spam-Ordner und den Benutzernamen. Wenden Sie sich dann an die Person, die Sie eingeladen hat, oder an Ihre IT.
+back-to-sign-in = Zurück zur Anmeldung
+reset-choose = Neues Passwort wählen
+reset-save = Speichern und anmelden
 
 ## Einstellungen
 theme = Design

@@ -40,6 +40,21 @@ mark-room-read = Mark as read
 invite-group = Invite members of { $name }
 group-is-here = Everyone in this group is already in the room.
 group-invited = Invited: { $done } of { $all }
+group-and-others = { $names } and { $others } more
+group-stop = Stop
+request-approval = Request approval
+room-group = Automatic membership
+room-group-label = Members follow
+room-group-none = No group
+room-group-everyone = Everyone (default room)
+room-group-text = { $effect ->
+        [everyone] All current and future employees are added. Those who leave the room are not added again.
+        [public] The group's current and future members are added. No one is removed from a public room.
+        [private] The group's current and future members are added. Those who leave the group are removed from the room. Other members stay.
+       *[none] No one is added or removed automatically. Current members stay.
+    }
+room-follows-everyone = All employees are added automatically.
+room-follows-group = Members follow the group { $name }.
 owners-post = Only owners can post
 owners-post-text = Other members can still reply in threads, react and confirm that they have read a message.
 rename-room = Rename
@@ -58,6 +73,10 @@ history-is-shared = New members can see earlier messages.
 history-not-shared = New members can't see earlier messages.
 
 ## Rooms
+welcome = Welcome
+welcome-text = Rooms organise conversations by team or topic. To get started, join a room or send a direct message.
+welcome-keys = Press { $jump } to jump to a room or person, or { $keys } for all keyboard shortcuts.
+welcome-guest = You aren't in a room yet. It will appear here as soon as you are added. If that takes long, ask the person who invited you.
 filter-rooms = Filter by name or topic
 invited-back = You're invited to rejoin
 no-public-rooms = There are no public rooms yet.
@@ -218,8 +237,22 @@ licences = Open-source licences
 
 ## Invitations
 invitation-over = This invitation can't be used
+invitation-over-text = This link has expired or was already used. If you have an account, sign in. Otherwise, ask the person who invited you for a new link.
+join-bad-name = This user name isn't allowed. Use the e-mail address at which you were invited.
 join-company = Join { $company }
 password-hint = At least { $characters } characters.
+invited-by = { $name } has invited you.
+
+## Password resets
+reset-title = Reset your password
+reset-text = Guests can request a link by e-mail. If you are an employee, contact your IT team.
+reset-send = Send link
+reset-failed = The link couldn't be requested. Try again, or contact the person who invited you.
+reset-requested = If a guest account has this user name, a link is on its way to its e-mail address.
+reset-no-email = If no e-mail arrives within a few minutes, check your spam folder and the user name. Then contact the person who invited you, or your IT team.
+back-to-sign-in = Back to sign-in
+reset-choose = Choose a new password
+reset-save = Save and sign in
 
 ## Settings
 theme = Theme
