@@ -327,7 +327,7 @@ export function sponsors(world: () => { cluster: Cluster; people: People }): voi
       await alice.getByLabel('Members follow').selectOption({ label: 'Everyone (default room)' });
       await button(alice, 'Save').click();
       await alice.getByText('All employees are added automatically.').waitFor();
-      await alice.locator('.people li', { hasText: 'sam' }).waitFor();
+      await alice.locator('.people').getByText('sam', { exact: true }).waitFor();
       await Promise.all([alice, owner].map(page => page.context().close()));
     });
   });
