@@ -396,9 +396,9 @@ function withoutImportTimes(rows: Entry[]): Entry[] {
   });
 }
 
-/** An import lists its former members among the current ones, as `left` events. */
-const isArrival = ({ event: { kind, sender, imported } }: Entry): boolean =>
-  Boolean(sender) && (kind === 'joined' || kind === (imported ? 'left' : 'invited'));
+/** An import lists its former members among the current ones, as `left` events. A room's group adds without a sender. */
+const isArrival = ({ event: { kind, sender, imported, origin } }: Entry): boolean =>
+  Boolean(sender || (kind === 'invited' && !origin)) && (kind === 'joined' || kind === (imported ? 'left' : 'invited'));
 
 function withArrivalsMerged(rows: Entry[]): Entry[] {
   const merged: Entry[] = [];

@@ -1,19 +1,20 @@
 // Pending approval requests and contact requests. Every user can see that a two-person approval is pending.
 import { effect, signal } from '@preact/signals';
-import type { ActJson, ListActsResponseJson } from '../gen/hansard/v1/account_pb.ts';
+import type { ActJson } from '../gen/hansard/v1/account_pb.ts';
 import type { ContactAskJson, ListContactsResponseJson } from '../gen/hansard/v1/policy_pb.ts';
 import { Refused } from '../session/fault.ts';
 import { SLOW_POLL_MS, whileActive } from './activity.ts';
+import { readPages } from './paging.ts';
 import { hasAccounts, isOfficer } from './server.ts';
-import { call, callOnce } from './session.ts';
+import { callOnce } from './session.ts';
 
 const POLL_MS = 60_000;
 
 export const approvalRequests = signal<ActJson[]>([]);
 
 export function loadApprovalRequests(): void {
-  call<ListActsResponseJson>('AccountService/ListActs', { onlyOpen: true }).then(
-    ({ acts: open = [] }) => {
+  readPages<ActJson>('AccountService/ListActs', 'acts', { onlyOpen: true }).then(
+    open => {
       approvalRequests.value = open;
     },
     () => undefined,

@@ -1,16 +1,16 @@
 // Finds users and public rooms by name.
 import { useEffect, useState } from 'preact/hooks';
 import type { FindPeopleResponseJson, PersonJson } from '../gen/hansard/v1/person_pb.ts';
-import type { ListRoomsResponseJson, RoomFilterJson, RoomJson } from '../gen/hansard/v1/room_pb.ts';
+import type { RoomFilterJson, RoomJson } from '../gen/hansard/v1/room_pb.ts';
 import { matches } from '../model/find.ts';
 import { cachedList } from './cached-list.ts';
 import { readAll } from './colleagues/lists.ts';
+import { readPages } from './paging.ts';
 import { hasAccounts } from './server.ts';
 import { cachePeople, call, me, personOf, rooms } from './session.ts';
 import { byName, isImported, nameOf } from './ui/name.ts';
 
 const PAGE = 1000;
-const MAX_PAGES = 20;
 
 export async function loadAllPeople(): Promise<PersonJson[]> {
   const all = await readAll<PersonJson>('ListPeople', 'people');
@@ -18,19 +18,17 @@ export async function loadAllPeople(): Promise<PersonJson[]> {
   return all.sort(byName);
 }
 
-export const allPeople = cachedList(loadAllPeople);
+let cachedPeople = cachedList(loadAllPeople);
 
-export async function roomsBy(filter: RoomFilterJson): Promise<RoomJson[]> {
-  const all: RoomJson[] = [];
-  let pageToken = '';
-  for (let page = 0; page < MAX_PAGES; page++) {
-    const response = await call<ListRoomsResponseJson>('RoomService/ListRooms', { filter, pageSize: PAGE, pageToken });
-    all.push(...(response.rooms ?? []));
-    pageToken = response.nextPageToken ?? '';
-    if (!pageToken) break;
-  }
-  return all;
+export const allPeople = (): Promise<PersonJson[]> => cachedPeople();
+
+/** Discards the cached list of users, because accounts were created. */
+export function forgetPeople(): void {
+  cachedPeople = cachedList(loadAllPeople);
 }
+
+export const roomsBy = (filter: RoomFilterJson): Promise<RoomJson[]> =>
+  readPages('RoomService/ListRooms', 'rooms', { filter, pageSize: PAGE });
 
 export const publicRooms = cachedList(() => roomsBy('ROOM_FILTER_PUBLIC'));
 

@@ -253,6 +253,7 @@ export class Rooms {
       role: json.role ?? 'ROLE_UNSPECIFIED',
       peer: json.peer ?? '',
       peers: json.groupTalk ? (json.peers ?? []) : undefined,
+      abandoned: json.abandoned,
       members: Number(json.members ?? 0),
       created: Date.parse(json.created ?? '') || 0,
       closed: Boolean(json.closed || json.archived),

@@ -24,6 +24,8 @@ export interface Room {
   peer: string;
   /** The other members of a group DM. Absent for all other rooms. */
   peers?: string[] | undefined;
+  /** All other members have left this group DM. */
+  abandoned?: boolean | undefined;
   members: number;
   created: number;
   /** The room accepts no more messages. Also true while it is archived. */
@@ -119,15 +121,16 @@ export interface Presence {
 /** Whether the room is a DM or a group DM. These are named after their members. */
 export const isDm = ({ peer, peers }: Room): boolean => Boolean(peer || peers);
 
-/** Whether the room is the user's notes, which is a group DM without other members. */
-export const isNotes = ({ peers }: Pick<Room, 'peers'>): boolean => peers?.length === 0;
+/** Whether the room is the user's notes, which is a group DM that never had other members. */
+export const isNotes = ({ peers, abandoned }: Pick<Room, 'peers' | 'abandoned'>): boolean =>
+  peers?.length === 0 && !abandoned;
 
 /**
  * Whether another user added this user to the room, and they have never opened it. An owner is assumed to have created
  * the room.
  */
 export const isNewTo = ({ read, role, peer, peers, closed, awaitsMessage, joinedByImport }: Room): boolean =>
-  !read && !peer && !joinedByImport && !awaitsMessage && !isNotes({ peers }) && !closed && role !== 'ROLE_OWNER';
+  !read && !peer && !joinedByImport && !awaitsMessage && peers?.length !== 0 && !closed && role !== 'ROLE_OWNER';
 
 /** Whether the room is left out of the sidebar: it awaits its first message, and the user has not opened it. */
 export const isUnlisted = ({ awaitsMessage, read, unread }: Room): boolean =>

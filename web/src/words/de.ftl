@@ -33,6 +33,7 @@ ask-notify-no = Nein, danke
 notify-call = 📞 Hat einen Anruf gestartet
 new-message = Neue Nachricht
 notes-to-self = Eigene Notizen
+only-you = Gruppenchat (nur Sie)
 notes-text = Hier ist Platz für Ihre Notizen. Sie werden wie alle Nachrichten im Audit-Log Ihres Unternehmens gespeichert.
 about-talk = Details zur Unterhaltung
 more-talks = { $hidden ->

@@ -33,6 +33,7 @@ ask-notify-no = No, thanks
 notify-call = 📞 Started a call
 new-message = New message
 notes-to-self = Notes to self
+only-you = Group DM (only you)
 notes-text = This is your own space. Like all messages, your notes are stored in your company's audit log.
 about-talk = Conversation details
 more-talks = { $hidden ->

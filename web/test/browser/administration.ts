@@ -92,7 +92,7 @@ export function administration(world: () => { cluster: Cluster; people: People }
     const router = await cluster.startSignInRouter('Acme', { zone: 'dmz' });
     try {
       const alice = await people.openAs('alice', { path: '/people' });
-      await alice.getByRole('button', { name: 'Invite' }).click();
+      await alice.getByRole('button', { name: 'Invite', exact: true }).click();
       await alice.getByLabel('Name', { exact: true }).fill('Dana Ortiz');
       await alice.getByLabel('E-mail').fill('dana@partner.example');
       await alice.getByRole('radio', { name: /^Customers and partners/ }).check();

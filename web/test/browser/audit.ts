@@ -9,28 +9,11 @@
 // work.
 
 import assert from 'node:assert/strict';
-import { execFileSync } from 'node:child_process';
-import { existsSync, mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
 import { test } from 'node:test';
-import { type Cluster, program } from './cluster.ts';
+import type { Cluster } from './cluster.ts';
+import { verifiedExport } from './exports.ts';
 import { composer, type People, storedMessages, waitForMessage } from './people.ts';
 import { signOut } from './sign-in.ts';
-
-/** Verifies an export as a recipient would, and with a reader that shares no code with Hansard. */
-function verifyExport(archive: string, name: string): void {
-  const folder = mkdtempSync(join(tmpdir(), 'hansard-export-'));
-  const run = (command: string, ...options: string[]): string => execFileSync(command, options, { encoding: 'utf8' });
-  try {
-    run('python3', '-m', 'zipfile', '-e', archive, folder);
-    run(program, 'audit', 'verify', join(folder, name));
-    run('python3', '-B', '../tests/reader/export.py', join(folder, name));
-    assert.ok(existsSync(join(folder, name, 'html/index.html')) && existsSync(join(folder, name, 'rsmf')));
-  } finally {
-    rmSync(folder, { recursive: true });
-  }
-}
 
 export function audit(world: () => { cluster: Cluster; people: People }): void {
   test('an approved auditor sees edits and deletions after giving a reason', async () => {
@@ -104,7 +87,9 @@ export function audit(world: () => { cluster: Cluster; people: People }): void {
     await erin.getByText(`'For the court' --folder ./export --format html,rsmf --files --numbers ACME`).waitFor();
     const download = erin.waitForEvent('download');
     await erin.getByRole('button', { name: 'Export', exact: true }).click();
-    verifyExport(await (await download).path(), 'for-the-court');
+    const files = [...(await verifiedExport(await download)).keys()];
+    assert.equal((await download).suggestedFilename(), 'for-the-court.zip');
+    assert.ok(files.includes('html/index.html') && files.some(path => path.startsWith('rsmf/')), files.join());
 
     // A scope that is granted now is available in her next audit session.
     const invoices = await cluster.createRoom('invoices', ['bob'], { visibility: 'VISIBILITY_PRIVATE' });

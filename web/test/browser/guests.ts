@@ -10,7 +10,7 @@ export function guests(world: () => { cluster: Cluster; people: People }): void 
     const router = await cluster.startSignInRouter('Acme');
     try {
       const alice = await people.openAs('alice', { path: '/people' });
-      await alice.getByRole('button', { name: 'Invite' }).click();
+      await alice.getByRole('button', { name: 'Invite', exact: true }).click();
       await alice.getByLabel('Name', { exact: true }).fill('Gus');
       await alice.getByLabel('E-mail').fill('gus@partner.example');
       await alice.getByRole('radio', { name: /^Customers and partners/ }).check();

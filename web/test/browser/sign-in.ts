@@ -107,7 +107,7 @@ export function signIn(world: () => { cluster: Cluster; people: People }): void 
     try {
       const alice = await people.openAs('alice', { path: '/people' });
       const invite = async (name: string): Promise<string> => {
-        await alice.getByRole('button', { name: 'Invite' }).click();
+        await alice.getByRole('button', { name: 'Invite', exact: true }).click();
         await alice.getByLabel('Name', { exact: true }).fill(name);
         await alice.getByLabel('E-mail').fill(`${name}@example.com`);
         await alice.getByRole('button', { name: 'Create link' }).click();

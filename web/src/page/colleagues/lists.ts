@@ -1,24 +1,12 @@
 // Loads complete lists from `PersonService`.
 import type { CustomEmojiJson } from '../../gen/hansard/v1/person_pb.ts';
 import { cachedList } from '../cached-list.ts';
-import { call } from '../session.ts';
+import { readPages } from '../paging.ts';
 
 const PAGE = 1000;
-const MAX_PAGES = 20;
 
-/** Fetches the pages of a list, and concatenates their `field` arrays. */
-export async function readAll<Item>(method: string, field: string, body = {}): Promise<Item[]> {
-  type Page = Record<string, Item[]> & { nextPageToken?: string };
-  const all: Item[] = [];
-  let pageToken = '';
-  for (let page = 0; page < MAX_PAGES; page++) {
-    const response = await call<Page>(`PersonService/${method}`, { ...body, pageSize: PAGE, pageToken });
-    all.push(...(response[field] ?? []));
-    pageToken = response.nextPageToken ?? '';
-    if (!pageToken) break;
-  }
-  return all;
-}
+export const readAll = <Item>(method: string, field: string, body = {}): Promise<Item[]> =>
+  readPages(`PersonService/${method}`, field, { ...body, pageSize: PAGE });
 
 /** Returns a loader for a cached list that is sorted by name. Passing true reloads the list. */
 export function namedList<Item extends { name?: string }>(

@@ -22,7 +22,9 @@ import { t } from '../words.ts';
 import { ChangeExpiry } from './account-end.tsx';
 import { ApprovalRequests } from './approvals.tsx';
 import { OverallState } from './health.tsx';
+import { invitationRounds } from './invitations.ts';
 import { Invite } from './invite.tsx';
+import { InviteByEmail } from './invite-by-email.tsx';
 import { Offboard } from './offboard.tsx';
 import { Ownerless } from './ownerless.tsx';
 import { ChangeZone } from './zone.tsx';
@@ -65,12 +67,12 @@ function PeopleList(): VNode {
     return () => {
       isCurrent = false;
     };
-  }, [query, limit]);
+  }, [query, limit, invitationRounds.value]);
   const matching = onlyGuests ? guests.filter(guest => matches(nameOf(guest), query)) : found;
   const shown = matching.slice(0, limit);
   return (
     <>
-      <div class="beside">
+      <div class="beside wraps people-tools">
         <input
           type="search"
           aria-label={t('find-person')}
@@ -78,6 +80,7 @@ function PeopleList(): VNode {
           value={query}
           onInput={event => setQuery(event.currentTarget.value)}
         />
+        {level.value >= 5 && <InviteByEmail />}
         {canGenerateSecrets && <Invite defaultZone={onlyGuests ? 'ZONE_OUTSIDE' : 'ZONE_INSIDE'} />}
       </div>
       <div class="chips">
@@ -144,7 +147,7 @@ function PersonLine({ id, ends, isGuest }: LineProps): VNode | null {
   const [isEnding, setEnding] = useState(false);
   const [isLeaving, setLeaving] = useState(false);
   if (!person) return null;
-  const { title, office, email, inactive, operator, recordsOfficer, bot } = person;
+  const { title, office, email, inactive, operator, recordsOfficer, bot, organisation, sponsor } = person;
   const mayOffboard = !bot && level.value >= 5;
   const setActive = (active: boolean): void => {
     request<{ person: PersonJson }>('AccountService/SetPersonActive', { person: id, active }).then(
@@ -174,10 +177,12 @@ function PersonLine({ id, ends, isGuest }: LineProps): VNode | null {
         {recordsOfficer && <span class="tag">{t('officer')}</span>}
         {bot && <span class="tag">{t('bot')}</span>}
         {inactive && <span class="tag">{t(isImported(person) ? 'imported-author' : 'locked-out')}</span>}
+        {person.invitationPending && !inactive && <span class="tag">{t('people-pending')}</span>}
         {person.ends && <span class="tag">{t('account-until', { day: dateOf(Date.parse(person.ends) - 1) })}</span>}
         <Outsider id={id} />
         {person.zone === 'ZONE_DMZ' && <span class="tag">{t('zone', { zone: 'dmz' })}</span>}
-        <small>{[title, office, email].filter(Boolean).join(' · ')}</small>
+        <small>{[title, office, organisation, email].filter(Boolean).join(' · ')}</small>
+        {sponsor && <small>{t('people-sponsor', { name: nameOf(personOf(sponsor).value) })}</small>}
         {isGuest && (
           <small>
             {describeExpiry(ends)} {(ends?.length ?? 0) > 0 && <a href="/contacts">{t('contacts')}</a>}

@@ -1,8 +1,8 @@
 // Pending work and health problems for operators and records officers. The sidebar shows their count on every page.
 import { computed, effect, signal } from '@preact/signals';
-import type { ListQuarantineResponseJson, QuarantinedFileJson } from '../../gen/hansard/v1/audit_pb.ts';
+import type { QuarantinedFileJson } from '../../gen/hansard/v1/audit_pb.ts';
 import type { GetBacklogResponseJson, GetClusterStatusResponseJson } from '../../gen/hansard/v1/cluster_pb.ts';
-import type { ListStoppedResponseJson, StoppedSendingJson } from '../../gen/hansard/v1/operator_pb.ts';
+import type { StoppedSendingJson } from '../../gen/hansard/v1/operator_pb.ts';
 import type { SearchMessagesResponseJson } from '../../gen/hansard/v1/search_pb.ts';
 import { dayAndTimeOf } from '../../model/time.ts';
 import { statesOf, type WorkerKind } from '../../model/workers.ts';
@@ -16,13 +16,13 @@ import {
   loadContactRequests,
   pendingCount,
 } from '../approvals.ts';
+import { readPages } from '../paging.ts';
 import { route } from '../route.ts';
 import { canSearch, isOfficer, isOperator, maxFileBytes } from '../server.ts';
-import { call, callOnce, link, me } from '../session.ts';
+import { callOnce, link, me } from '../session.ts';
 import { healthOf, type Problem, problemsOf } from './problems.ts';
 
 const POLL_MS = 60_000;
-const MAX_PAGES = 20;
 /** A search index that lags by more than this is reported as a problem. */
 const MAX_INDEX_LAG_MS = 600_000;
 /** A quarantined file counts as pending work for this long after its verdict. */
@@ -70,18 +70,11 @@ export const health = computed(() => {
 });
 
 export async function readStopped(): Promise<void> {
-  const all: StoppedSendingJson[] = [];
-  let pageToken = '';
-  for (let page = 0; page < MAX_PAGES && (!page || pageToken); page++) {
-    const response = await call<ListStoppedResponseJson>('OperatorService/ListStopped', { pageToken });
-    all.push(...(response.stopped ?? []));
-    pageToken = response.nextPageToken ?? '';
-  }
-  stopped.value = all;
+  stopped.value = await readPages('OperatorService/ListStopped', 'stopped', {});
 }
 
 async function readFiles(): Promise<void> {
-  const { files = [] } = await call<ListQuarantineResponseJson>('AuditService/ListQuarantine', { pageSize: 1000 });
+  const files = await readPages<QuarantinedFileJson>('AuditService/ListQuarantine', 'files', { pageSize: 1000 });
   const since = clusterNow() - PENDING_FILE_MS;
   quarantinedFiles.value = files.filter(
     ({ verdict, judged = '' }) => verdict?.state !== 'FILE_STATE_INFECTED' && Date.parse(judged) > since,

@@ -2,14 +2,12 @@
 import type { VNode } from 'preact';
 import { useEffect, useId, useState } from 'preact/hooks';
 import type { CollectionJson, LookJson, MessagePlaceJson } from '../../gen/hansard/v1/audit_pb.ts';
+import { BATCH } from '../../model/user-export.ts';
 import { request } from '../session.ts';
 import { FormDialog } from '../ui/form-dialog.tsx';
 import { showToast } from '../ui/toast.tsx';
 import { t } from '../words.ts';
 import { readAll } from './pages.ts';
-
-/** The most messages that one request can collect. */
-const BATCH = 100;
 
 interface Props {
   look: LookJson;

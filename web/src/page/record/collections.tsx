@@ -2,14 +2,19 @@
 import { FolderOpen } from 'lucide';
 import type { VNode } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
-import type { CollectedMessageJson, CollectionJson, LookJson } from '../../gen/hansard/v1/audit_pb.ts';
+import type {
+  CollectedMessageJson,
+  CollectionJson,
+  ListCollectedResponseJson,
+  LookJson,
+} from '../../gen/hansard/v1/audit_pb.ts';
 import { captionOf } from '../../model/files.ts';
 import { originalTime } from '../../model/imported.ts';
 import { dateOf } from '../../model/time.ts';
 import { Files } from '../files/lazy.ts';
 import { showError } from '../room/actions.ts';
 import { queryParams } from '../route.ts';
-import { personOf, request } from '../session.ts';
+import { call, level, personOf, request } from '../session.ts';
 import { Avatar, PersonName } from '../ui/avatar.tsx';
 import { FormDialog } from '../ui/form-dialog.tsx';
 import { Icon } from '../ui/icon.tsx';
@@ -23,10 +28,14 @@ import { WithAuditedAccess } from './audited-access.tsx';
 import { NoteFields, readCollections, tagsOf } from './collect.tsx';
 import { ConversationName } from './conversations.tsx';
 import { ExportCollection } from './export.tsx';
+import { ExportUser } from './export-user.tsx';
 import { Head } from './head.tsx';
-import { prefetchPeople, readAll } from './pages.ts';
+import { prefetchPeople } from './pages.ts';
 import { otherTextOf, Readers, Released, Scheduled, TextKind } from './readers.tsx';
 import { zonedMoment } from './zoned.ts';
+
+/** The number of messages that a collection shows at first, and that each "Show more" adds. */
+const STEP = 500;
 
 export function Collections(): VNode {
   const name = queryParams().get('name') ?? '';
@@ -47,6 +56,11 @@ function List({ look }: { look: LookJson }): VNode {
       <Head text={t('collections-text')}>
         <NewCollection look={look} onDone={read} />
       </Head>
+      {level.value >= 5 && (
+        <div class="beside">
+          <ExportUser look={look} onClose={read} />
+        </div>
+      )}
       <ul class="lines">
         {all.map(({ name = '', note, messages, madeBy = '', made = '' }) => (
           <li key={name}>
@@ -92,13 +106,23 @@ function NewCollection({ look, onDone }: { look: LookJson; onDone: () => void })
 function Collected({ look, name }: { look: LookJson; name: string }): VNode {
   const [all, setAll] = useState<CollectedMessageJson[]>();
   const [tag, setTag] = useState('');
+  const [limit, setLimit] = useState(STEP);
+  const [hasMore, setHasMore] = useState(false);
   const read = async (): Promise<void> => {
-    const found = await readAll<CollectedMessageJson>('ListCollected', 'messages', { look, collection: name }, 100);
+    const found: CollectedMessageJson[] = [];
+    let pageToken = '';
+    do {
+      const body = { look, collection: name, pageToken };
+      const page: ListCollectedResponseJson = await call('AuditService/ListCollected', body);
+      found.push(...(page.messages ?? []));
+      pageToken = page.nextPageToken ?? '';
+    } while (pageToken && found.length < limit);
     prefetchPeople(found.flatMap(({ entry, collectedBy }) => [entry?.event?.sender, collectedBy]));
     setAll(found);
+    setHasMore(pageToken !== '');
   };
   const reload = (): void => void read().catch(showError);
-  useEffect(reload, [look, name]);
+  useEffect(reload, [look, name, limit]);
   if (!all) return <Loading />;
   const tags = [...new Set(all.flatMap(({ tags = [] }) => tags))].sort();
   return (
@@ -137,6 +161,14 @@ function Collected({ look, name }: { look: LookJson; name: string }): VNode {
             />
           ))}
       </ul>
+      {hasMore && (
+        <div class="beside spread">
+          <p class="quiet">{t('collection-partly-shown', { messages: all.length })}</p>
+          <button type="button" class="button" onClick={() => setLimit(all.length + STEP)}>
+            {t('more-found')}
+          </button>
+        </div>
+      )}
       {all.length ? (
         <ExportCollection look={look} name={name} />
       ) : (

@@ -19,14 +19,20 @@ interface Options {
   firstNumber: number;
 }
 
-interface ArchiveSummary {
+export interface ArchiveSummary {
   folder: string;
   filesLeftOut: number;
   /** Other places in which masked passages also appear. */
   shownElsewhere: string;
 }
 
-const DEFAULT_OPTIONS: Options = { formats: ['html'], files: true, withoutNotes: false, numbers: '', firstNumber: 1 };
+export const DEFAULT_OPTIONS: Options = {
+  formats: ['html'],
+  files: true,
+  withoutNotes: false,
+  numbers: '',
+  firstNumber: 1,
+};
 
 /** Quotes text as a single shell word. */
 const quoted = (text: string): string => (/^[\w.,/-]+$/.test(text) ? text : `'${text.replaceAll("'", `'\\''`)}'`);
@@ -71,10 +77,15 @@ async function base64Of(file: File): Promise<string> {
   return btoa(Array.from(bytes, byte => String.fromCharCode(byte)).join(''));
 }
 
-async function saveArchive(body: object): Promise<ArchiveSummary> {
+export async function saveArchive(body: object, signal?: AbortSignal): Promise<ArchiveSummary> {
   const [token] = await httpAccess();
   const headers = { authorization: `Bearer ${token}`, 'content-type': 'application/json' };
-  const response = await fetch('/v1/collections/archive', { method: 'POST', headers, body: JSON.stringify(body) });
+  const response = await fetch('/v1/collections/archive', {
+    method: 'POST',
+    headers,
+    body: JSON.stringify(body),
+    signal,
+  });
   if (!response.ok) {
     const fault = faultOf(await response.json().catch(() => undefined));
     // Clear the reason, because the page's translations of these reasons refer to file uploads.
@@ -165,7 +176,7 @@ export function ExportCollection({ look, name }: { look: LookJson; name: string 
           {fault}
         </p>
       )}
-      <div role="status">{saved && <Done saved={saved} />}</div>
+      <div role="status">{saved && <Downloaded saved={saved} />}</div>
       <p class="quiet">{t('hand-over-command')}</p>
       <pre class="command" tabIndex={0}>
         <code>{commandOf(look, name, options, table?.name ?? '')}</code>
@@ -174,7 +185,7 @@ export function ExportCollection({ look, name }: { look: LookJson; name: string 
   );
 }
 
-function Done({ saved: { folder, filesLeftOut, shownElsewhere } }: { saved: ArchiveSummary }): VNode {
+export function Downloaded({ saved: { folder, filesLeftOut, shownElsewhere } }: { saved: ArchiveSummary }): VNode {
   return (
     <>
       <p>

@@ -15,7 +15,7 @@ import { nameOf } from '../ui/name.ts';
 import { PersonPicker } from '../ui/person-picker.tsx';
 import { Popup } from '../ui/popup.tsx';
 import { t } from '../words.ts';
-import { zonedMoment } from './zoned.ts';
+import { startOfDay, zonedMoment } from './zoned.ts';
 
 const MAX_CHOICES = 8;
 const ROOM_ID = /[0-9a-f]{32}/;
@@ -91,12 +91,6 @@ export function ExtentFields({ extent, change, isHold }: FieldsProps): VNode {
   const { people = [], groups = [], rooms = [], from = '', until = '', words = [] } = extent;
   const add = (all: string[], id: string): string[] => [...all.filter(other => other !== id), id];
   const drop = (all: string[], id: string): string[] => all.filter(other => other !== id);
-  const day = (value: string, daysLater = 0): string | undefined => {
-    if (!value) return undefined;
-    const date = new Date(`${value}T00:00`);
-    date.setDate(date.getDate() + daysLater);
-    return date.toISOString();
-  };
   const shown = (moment: string, daysLater = 0): string => {
     if (!moment) return '';
     const date = new Date(Date.parse(moment) - new Date(moment).getTimezoneOffset() * 60_000);
@@ -163,7 +157,7 @@ export function ExtentFields({ extent, change, isHold }: FieldsProps): VNode {
           <input
             type="date"
             value={shown(from)}
-            onChange={event => change({ ...extent, from: day(event.currentTarget.value) })}
+            onChange={event => change({ ...extent, from: startOfDay(event.currentTarget.value) })}
           />
         </label>
         <label>
@@ -171,7 +165,7 @@ export function ExtentFields({ extent, change, isHold }: FieldsProps): VNode {
           <input
             type="date"
             value={shown(until, 1)}
-            onChange={event => change({ ...extent, until: day(event.currentTarget.value, 1) })}
+            onChange={event => change({ ...extent, until: startOfDay(event.currentTarget.value, 1) })}
           />
         </label>
       </div>
@@ -193,7 +187,7 @@ export function ExtentFields({ extent, change, isHold }: FieldsProps): VNode {
   );
 }
 
-function Chip({ onClick, children }: { onClick: () => void; children: ComponentChildren }): VNode {
+export function Chip({ onClick, children }: { onClick: () => void; children: ComponentChildren }): VNode {
   return (
     <button type="button" class="chip chosen" title={t('take-away')} onClick={onClick}>
       {children} <Icon of={X} size={14} />

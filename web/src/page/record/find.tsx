@@ -17,7 +17,7 @@ import { type AuditSearch, auditSearch, clearAuditSearch, find, findMore } from 
 import { Collect } from './collect.tsx';
 import { conversationName } from './conversation-name.ts';
 import { otherTextOf, TextKind } from './readers.tsx';
-import { zonedMoment } from './zoned.ts';
+import { startOfDay, zonedMoment } from './zoned.ts';
 
 export function AuditSearchForm({ look }: { look: LookJson }): VNode {
   const before = auditSearch.value?.query;
@@ -25,13 +25,7 @@ export function AuditSearchForm({ look }: { look: LookJson }): VNode {
   const submit = (event: SubmitEvent): void => {
     event.preventDefault();
     const form = new FormData(event.currentTarget as HTMLFormElement);
-    const day = (field: string, daysLater: number): string => {
-      const value = String(form.get(field));
-      if (!value) return '';
-      const date = new Date(`${value}T00:00`);
-      date.setDate(date.getDate() + daysLater);
-      return date.toISOString();
-    };
+    const day = (field: string, daysLater: number): string => startOfDay(String(form.get(field)), daysLater) ?? '';
     const text = String(form.get('text')).trim();
     void find(look, { text, person, from: day('from', 0), until: day('to', 1) });
   };

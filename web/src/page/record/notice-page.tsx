@@ -67,15 +67,16 @@ export function NoticePage(): VNode {
   );
 }
 
-/** The maximum number of names listed. Further users are only counted. */
-const MAX_LISTED = 200;
+/** The number of names listed at first, and that each "Show more" adds. */
+const PAGE = 200;
 
 function People({ title, people }: { title: string; people: [id: string, note: string][] }): VNode {
+  const [limit, setLimit] = useState(PAGE);
   return (
     <details class="acceptances">
       <summary>{title}</summary>
       <ul class="people">
-        {people.slice(0, MAX_LISTED).map(([id, note]) => (
+        {people.slice(0, limit).map(([id, note]) => (
           <li key={id}>
             <Avatar id={id} size="s" />
             <span class="name">
@@ -85,7 +86,11 @@ function People({ title, people }: { title: string; people: [id: string, note: s
           </li>
         ))}
       </ul>
-      {people.length > MAX_LISTED && <p class="quiet">{t('and-more', { people: people.length - MAX_LISTED })}</p>}
+      {people.length > limit && (
+        <button type="button" class="button" onClick={() => setLimit(limit + PAGE)}>
+          {t('more-found')}
+        </button>
+      )}
     </details>
   );
 }

@@ -17,7 +17,7 @@ import { insert } from '../ui/insert.ts';
 import { detailsOf, nameOf } from '../ui/name.ts';
 import { t } from '../words.ts';
 import { loadExtras, writingExtras } from '../writing/lazy.ts';
-import { isNonMember, membersOf, readMembers } from './members.ts';
+import { hasUnloadedMembers, isNonMember, membersOf, readMembers } from './members.ts';
 
 const MAX_SUGGESTIONS = 7;
 const MAX_GROUPS = 3;
@@ -171,8 +171,9 @@ async function people(room: string, word: string): Promise<Suggestion[]> {
   const all = EVERYONE.startsWith(query) || EVERYONE_ALIASES.includes(query) ? [everyone] : [];
   // Reserve space for groups, however many users match.
   const here = [...suggestions.slice(0, MAX_SUGGESTIONS - groups.length), ...groups, ...all];
-  if (here.length || !word || names.some(name => query.startsWith(`${name} `))) return here;
-  return nonMembers(room, word);
+  const isEnough = here.length >= (hasUnloadedMembers(room) ? MAX_SUGGESTIONS : 1);
+  if (isEnough || !word || names.some(name => query.startsWith(`${name} `))) return here;
+  return [...here, ...(await nonMembers(room, word))].slice(0, MAX_SUGGESTIONS);
 }
 
 async function nonMembers(room: string, word: string): Promise<Suggestion[]> {
@@ -180,7 +181,6 @@ async function nonMembers(room: string, word: string): Promise<Suggestion[]> {
   const here = new Set(membersOf(room).map(({ id }) => id)).add(me.peek());
   return (await findPeople(word.trim()))
     .filter(person => !here.has(person.id ?? '') && completes(nameOf(person), word))
-    .slice(0, MAX_SUGGESTIONS)
     .map(({ id = '' }) => personSuggestion(room, id));
 }
 

@@ -18,11 +18,13 @@ import { openedRoom } from './open-room.ts';
 
 const PAGE = 1000;
 /** The maximum number of users and of groups that one message can mention. */
-const MAX_PEOPLE = 50;
-const MAX_GROUPS = 10;
+export const MAX_PEOPLE = 50;
+export const MAX_GROUPS = 10;
 const EVERYONE_TARGETS = EVERYONE_ALIASES.map(name => ({ id: EVERYONE, name, isOwn: true }));
 const known = new Map<string, { count: number; ids: string[] }>();
 const reading = new Map<string, Promise<unknown>>();
+
+export const hasUnloadedMembers = (room: string): boolean => (known.get(room)?.count ?? 0) > PAGE;
 
 export const hasMembers = (room: string): boolean => known.get(room)?.count === (roomOf(room).peek()?.members ?? 0);
 

@@ -46,10 +46,11 @@ interface Props {
 export function SystemLine({ entry, isActive, isContinuation }: Props): VNode {
   const { event, arrivals } = entry;
   const extras = writingExtras.value;
-  // A removal without a sender was made by the policy.
+  // A removal without a sender was made by the policy, or by the room's group.
   const kind = event.kind === 'removed' && !event.sender ? 'parted' : (event.kind ?? '');
   const followsOrigin = !event.sender && /parted|closed/.test(kind) && roomOf(event.room ?? '').peek()?.origin;
   const isOfBranch = kind.startsWith('branch_') || event.origin || followsOrigin;
+  const isOfGroup = kind.startsWith('group_') || (kind === 'parted' && event.reason?.endsWith("room's group"));
   const args = {
     who: event.sender ? markedNameOf(personOf(event.sender).value) : t('system'),
     whom: event.person ? markedNameOf(personOf(event.person).value) : '',
@@ -74,8 +75,10 @@ export function SystemLine({ entry, isActive, isContinuation }: Props): VNode {
         <Restored event={event} />
       ) : kind.startsWith('hook_') && extras ? (
         <extras.HookEvent event={event} />
-      ) : arrivals && extras ? (
-        <extras.Arrivals events={arrivals} />
+      ) : isOfGroup && extras ? (
+        <extras.GroupEvent event={event} />
+      ) : (arrivals || (kind === 'invited' && !event.sender)) && extras ? (
+        <extras.Arrivals events={arrivals ?? [event]} />
       ) : (
         t(KNOWN.has(kind) ? `event-${kind.replace('_', '-')}` : 'event-other', args)
       )}

@@ -26,7 +26,7 @@ export const namesOf = (people: readonly string[]): string =>
     .join(', ');
 
 export function titleOf(room: Room): string {
-  if (room.peers) return isNotes(room) ? t('notes-to-self') : namesOf(room.peers);
+  if (room.peers) return namesOf(room.peers) || t(room.abandoned ? 'only-you' : 'notes-to-self');
   return room.peer ? markedNameOf(personOf(room.peer).value) : stripBidi(room.name);
 }
 
@@ -41,7 +41,7 @@ export function RoomIcon({
   room,
   size = 18,
 }: {
-  room: Pick<Room, 'peer' | 'peers' | 'archived' | 'visibility'>;
+  room: Pick<Room, 'peer' | 'peers' | 'abandoned' | 'archived' | 'visibility'>;
   size?: number;
 }): VNode {
   if (room.peer) return <Avatar id={room.peer} size="s" presence />;

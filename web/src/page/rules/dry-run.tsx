@@ -5,7 +5,7 @@ import { useEffect, useState } from 'preact/hooks';
 import type { AuditScopeJson } from '../../gen/hansard/v1/audit_pb.ts';
 import type { RehearsedRoomJson, RehearsePolicyResponseJson } from '../../gen/hansard/v1/policy_pb.ts';
 import { clusterNow } from '../../shared/clock.ts';
-import { namesOf } from '../operate/names.ts';
+import { MAX_NAMES, namesOf } from '../operate/names.ts';
 import { readAll } from '../record/pages.ts';
 import { showError } from '../room/actions.ts';
 import { messageOf } from '../room/open-room.ts';
@@ -13,8 +13,8 @@ import { call, me } from '../session.ts';
 import { Loading } from '../ui/states.tsx';
 import { t } from '../words.ts';
 
-/** The maximum number of rooms shown. The most affected rooms come first. */
-const MAX_ROOMS = 50;
+/** The number of rooms shown at first, and that each "Show more" adds. The most affected rooms come first. */
+const PAGE = 50;
 
 interface DryRunResult {
   rooms: RehearsedRoomJson[];
@@ -110,6 +110,7 @@ export function DryRun({ text }: { text: string }): VNode {
 }
 
 function Result({ found: { rooms, rules, messages, isPartial } }: { found: DryRunResult }): VNode {
+  const [limit, setLimit] = useState(PAGE);
   const stopped = rooms.reduce((sum, room) => sum + Number(room.stopped ?? 0), 0);
   return (
     <>
@@ -125,13 +126,14 @@ function Result({ found: { rooms, rules, messages, isPartial } }: { found: DryRu
             </div>
           </li>
         ))}
-        {rooms.slice(0, MAX_ROOMS).map(({ room = {}, stopped = '0', unread = '0' }) => (
+        {rooms.slice(0, limit).map(({ room = {}, stopped = '0', unread = '0' }) => (
           <li key={room.room}>
             <div>
               <strong>{room.name || t('direct-talk')}</strong>
               <small>
                 {t('rehearsal-room', {
                   names: namesOf(room.leaving),
+                  more: Math.max(0, (room.leaving?.length ?? 0) - MAX_NAMES),
                   stopped: Number(stopped),
                   unread: Number(unread),
                 })}
@@ -140,6 +142,11 @@ function Result({ found: { rooms, rules, messages, isPartial } }: { found: DryRu
           </li>
         ))}
       </ul>
+      {rooms.length > limit && (
+        <button type="button" class="button" onClick={() => setLimit(limit + PAGE)}>
+          {t('more-found')}
+        </button>
+      )}
     </>
   );
 }

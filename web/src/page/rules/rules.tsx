@@ -39,11 +39,19 @@ const EXAMPLE = `# [segments.support]
 /** Unsaved policy texts, keyed by the version that each is based on. */
 const drafts = new Map<number, string>();
 
-type PolicyVersion = Required<Pick<GetPolicyResponseJson, 'version' | 'text'>> & { since?: string | undefined };
+interface PolicyVersion {
+  version: string;
+  /** The policy in the server's own layout, which the tables are read from. */
+  text: string;
+  /** The file as it was proposed, with its comments. It equals `text` if the server did not keep the file. */
+  source: string;
+  since: string | undefined;
+}
 
 async function loadPolicy(version: number): Promise<PolicyVersion> {
   const found = await call<GetPolicyResponseJson>('PolicyService/GetPolicy', { version: String(version) });
-  return { version: found.version ?? '0', text: found.text ?? '', since: found.since };
+  const { text = '', source, since } = found;
+  return { version: found.version ?? '0', text, source: source || text, since };
 }
 
 export function Rules(): VNode {
@@ -102,7 +110,7 @@ function Version({ version, active }: { version: number; active: PolicyVersion }
   }, [version, isActive]);
   if (!policy) return fault ? <Empty title={t('cannot-show')} text={fault} /> : <Loading />;
 
-  const text = draft ?? policy.text;
+  const text = draft ?? policy.source;
   const propose = async (): Promise<void> => {
     setBusy(true);
     setFault('');
@@ -142,10 +150,10 @@ function Version({ version, active }: { version: number; active: PolicyVersion }
       {draft === undefined && policy.text && <Table key={policy.version} text={policy.text} />}
       {draft === undefined && <HookTargets text={policy.text} />}
       {draft === undefined ? (
-        policy.text && (
+        policy.source && (
           <details class="whole-book" open={!isActive}>
             <summary>{t('rules-as-text')}</summary>
-            <Changes before={isActive || !active.text ? policy.text : active.text} after={policy.text} />
+            <Changes before={isActive || !active.source ? policy.source : active.source} after={policy.source} />
           </details>
         )
       ) : (
@@ -168,7 +176,7 @@ function Version({ version, active }: { version: number; active: PolicyVersion }
       )}
       <div class="beside wraps">
         {draft === undefined ? (
-          <button type="button" class="button primary" onClick={() => setDraft(policy.text || EXAMPLE)}>
+          <button type="button" class="button primary" onClick={() => setDraft(policy.source || EXAMPLE)}>
             {t(version ? 'rules-edit' : 'rules-write')}
           </button>
         ) : (

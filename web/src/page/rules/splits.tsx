@@ -8,7 +8,8 @@ import { call } from '../session.ts';
 import { Loading } from '../ui/states.tsx';
 import { t } from '../words.ts';
 
-const MAX_ROOMS = 200;
+/** The number of rooms that the list shows at first, and that each "Show more" adds. */
+const PAGE = 200;
 
 /**
  * Lists the rooms and DMs that would lose members under a policy. With an empty text, lists the active rules that
@@ -18,6 +19,7 @@ export function Splits({ text }: { text: string }): VNode {
   const [found, setFound] = useState<SplitRoomJson[]>();
   const [ending, setEnding] = useState<EndingRuleJson[]>([]);
   const [unreviewed, setUnreviewed] = useState<EndingRuleJson[]>([]);
+  const [limit, setLimit] = useState(PAGE);
   const [fault, setFault] = useState('');
   useEffect(() => {
     let isCurrent = true;
@@ -30,14 +32,14 @@ export function Splits({ text }: { text: string }): VNode {
         if (isCurrent && page.ending) setEnding(page.ending);
         if (isCurrent && page.unreviewed) setUnreviewed(page.unreviewed);
         pageToken = page.nextPageToken ?? '';
-      } while (pageToken && isCurrent && rooms.length < MAX_ROOMS);
+      } while (pageToken && isCurrent && rooms.length <= limit);
       if (isCurrent) setFound(rooms);
     };
     read().catch(error => isCurrent && setFault(messageOf(error)));
     return () => {
       isCurrent = false;
     };
-  }, [text]);
+  }, [text, limit]);
   if (fault)
     return (
       <p class="fault" role="alert">
@@ -59,12 +61,17 @@ export function Splits({ text }: { text: string }): VNode {
           <Unreviewed rule={rule} />
         </p>
       ))}
-      <h2>{t('rules-splits', { rooms: found.length, most: found.length >= MAX_ROOMS ? 'yes' : 'no' })}</h2>
+      <h2>{t('rules-splits', { rooms: found.length, most: found.length > limit ? 'yes' : 'no' })}</h2>
       <ul class="lines">
-        {found.slice(0, MAX_ROOMS).map(room => (
+        {found.slice(0, limit).map(room => (
           <Split key={room.room} room={room} />
         ))}
       </ul>
+      {found.length > limit && (
+        <button type="button" class="button" onClick={() => setLimit(limit + PAGE)}>
+          {t('more-found')}
+        </button>
+      )}
     </section>
   );
 }

@@ -6,8 +6,8 @@ import type { EventJson } from '../../shared/messages.ts';
 import { messageOf } from '../room/open-room.ts';
 import { call, erased, isErased, threadChanges, unreadInInbox, unwatch, type Watcher, watch } from '../session.ts';
 
-export const PAGE = 50;
-/** The list is limited to the newest 1,000 threads. */
+const PAGE = 50;
+/** The pages that one step reads to find threads that match the filter. The user must then click to continue. */
 const MAX_PAGES = 20;
 /** Each load queries all shards, so changes in quick succession share one load. */
 const PAUSE_MS = 500;
@@ -23,7 +23,7 @@ interface Followed {
 export const unreadIn = ({ thread }: FollowedThreadJson): number => Number(thread?.unread ?? 0);
 export const keyOf = ({ room, thread }: FollowedThreadJson): string => `${room}/${thread?.seq}`;
 
-async function read(count: number, onlyUnread: boolean): Promise<Followed> {
+async function read(steps: number, onlyUnread: boolean): Promise<Followed> {
   const found = new Map<string, FollowedThreadJson>();
   let isIncomplete = false;
   let pageToken = '';
@@ -39,8 +39,8 @@ async function read(count: number, onlyUnread: boolean): Promise<Followed> {
     );
     for (const thread of threads) if (!onlyUnread || unreadIn(thread)) found.set(keyOf(thread), thread);
     isIncomplete ||= page.incomplete ?? false;
-    pageToken = ++pages < MAX_PAGES ? (page.nextPageToken ?? '') : '';
-  } while (pageToken && found.size < count);
+    pageToken = page.nextPageToken ?? '';
+  } while (pageToken && found.size < steps * PAGE && ++pages < steps * MAX_PAGES);
   return { threads: [...found.values()], hasMore: pageToken !== '', isIncomplete };
 }
 
@@ -48,8 +48,8 @@ export function reloadThreads(): void {
   threadChanges.value++;
 }
 
-/** Loads at least `count` threads, if that many exist. */
-export function useFollowed(count: number, onlyUnread: boolean): Followed {
+/** Loads the newest threads. Each step adds about a page of them. */
+export function useFollowed(steps: number, onlyUnread: boolean): Followed {
   const [followed, setFollowed] = useState<Followed>({});
   const queue = useRef(Promise.resolve());
   useEffect(() => {
@@ -57,13 +57,13 @@ export function useFollowed(count: number, onlyUnread: boolean): Followed {
     // Loads run one at a time, and of the waiting loads only the last runs.
     queue.current = queue.current.then(async () => {
       if (!isCurrent) return;
-      setFollowed(await read(count, onlyUnread).catch(error => ({ fault: messageOf(error) })));
+      setFollowed(await read(steps, onlyUnread).catch(error => ({ fault: messageOf(error) })));
       await new Promise(resolve => setTimeout(resolve, PAUSE_MS));
     });
     return () => {
       isCurrent = false;
     };
-  }, [count, onlyUnread, threadChanges.value, unreadInInbox()]);
+  }, [steps, onlyUnread, threadChanges.value, unreadInInbox()]);
   useSignalEffect(() => {
     if (!erased.value.length) return;
     const isKept = ({ room, root, last }: FollowedThreadJson): boolean =>

@@ -22,7 +22,7 @@ import { Empty, Loading } from '../ui/states.tsx';
 import { showToast } from '../ui/toast.tsx';
 import { loadTranslations, t } from '../words.ts';
 import { ImportMark } from '../writing/lazy.ts';
-import { keyOf, PAGE, reloadThreads, unreadIn, useFollowed } from './followed.ts';
+import { keyOf, reloadThreads, unreadIn, useFollowed } from './followed.ts';
 
 await loadTranslations(import.meta.glob<string>('./words/*.ftl', { query: '?raw', import: 'default' }));
 
@@ -31,8 +31,8 @@ const MAX_PREVIEW_LENGTH = 300;
 
 export function Threads(): VNode {
   const onlyUnread = queryParams().has('unread');
-  const [count, setCount] = useState(PAGE);
-  const { threads, hasMore, isIncomplete, fault } = useFollowed(count, onlyUnread);
+  const [steps, setSteps] = useState(1);
+  const { threads, hasMore, isIncomplete, fault } = useFollowed(steps, onlyUnread);
   // The rooms' counts also cover threads that are not listed yet.
   const unreadRooms = rooms.value
     .flatMap(({ id }) => roomOf(id).value ?? [])
@@ -73,7 +73,7 @@ export function Threads(): VNode {
         </Empty>
       ) : !threads ? (
         <Loading />
-      ) : threads.length ? (
+      ) : threads.length || hasMore ? (
         <ul class="followed" onKeyDown={event => event.altKey || focusNext(event, event.currentTarget, 'a')}>
           {threads.map(thread => (
             <Thread key={keyOf(thread)} followed={thread} />
@@ -83,7 +83,7 @@ export function Threads(): VNode {
         <Empty title={t(onlyUnread ? 'followed-none-unread' : 'followed-none')} text={t('followed-none-text')} />
       )}
       {hasMore && (
-        <button type="button" class="button" onClick={() => setCount((threads?.length ?? 0) + PAGE)}>
+        <button type="button" class="button" onClick={() => setSteps(steps + 1)}>
           {t('older')}
         </button>
       )}

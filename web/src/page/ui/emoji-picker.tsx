@@ -10,13 +10,14 @@ import { type EmojiGroup, readEmoji } from './emoji-list.ts';
 import { isComposing } from './keys.ts';
 
 const MAX_RESULTS = 120;
-/** Only the custom group can exceed this, and each of its emoji needs a fetch. The rest can be found by search. */
+/** Only the custom group can exceed this, and each of its emoji needs a fetch. "Show more" adds as many again. */
 const MAX_PER_GROUP = 500;
 
 export function EmojiPicker({ onPick, onlyUnicode }: { onPick: (emoji: string) => void; onlyUnicode?: true }): VNode {
   const [groups, setGroups] = useState<EmojiGroup[]>([]);
   const [group, setGroup] = useState(0);
   const [query, setQuery] = useState('');
+  const [steps, setSteps] = useState(1);
   useEffect(() => {
     readEmoji().then(
       all => setGroups(all.filter(({ icon }) => !onlyUnicode || !icon.startsWith(':'))),
@@ -26,7 +27,8 @@ export function EmojiPicker({ onPick, onlyUnicode }: { onPick: (emoji: string) =
 
   const word = query.trim().toLowerCase();
   const all = groups.flatMap(({ emoji }) => emoji);
-  const found = word ? findEmoji(all, word, MAX_RESULTS) : (groups[group]?.emoji.slice(0, MAX_PER_GROUP) ?? []);
+  const matching = word ? findEmoji(all, word, all.length) : (groups[group]?.emoji ?? []);
+  const found = matching.slice(0, steps * (word ? MAX_RESULTS : MAX_PER_GROUP));
 
   return (
     <div class="emoji-picker">
@@ -67,6 +69,11 @@ export function EmojiPicker({ onPick, onlyUnicode }: { onPick: (emoji: string) =
           </button>
         ))}
       </div>
+      {matching.length > found.length && (
+        <button type="button" class="link" onClick={() => setSteps(steps + 1)}>
+          {t('more-found')}
+        </button>
+      )}
       {word && !found.length && <p class="quiet">{t('nothing-found')}</p>}
       {!onlyUnicode && hasLevel3.value && personOf(me.value).value?.zone !== 'ZONE_OUTSIDE' && (
         <a href="/directory?tab=emoji">{t('add-emoji')}</a>

@@ -20,11 +20,11 @@ export function namesIn(events: readonly EventJson[]): string {
 }
 
 export function Arrivals({ events }: { events: readonly EventJson[] }): VNode {
-  const byInviter = [...Map.groupBy(events, ({ kind, sender }) => kind === 'invited' && sender)];
+  const byInviter = [...Map.groupBy(events, ({ kind, sender = '' }) => kind === 'invited' && sender)];
   const sentences = byInviter.map(([inviter, events]) =>
     inviter
       ? t('event-invited', { who: markedNameOf(personOf(inviter).value), whom: namesIn(events) })
-      : t('arrivals-joined', { who: namesIn(events), people: events.length }),
+      : t(inviter === '' ? 'arrivals-added' : 'arrivals-joined', { who: namesIn(events), people: events.length }),
   );
   const showAll = (): void => {
     const people = events.map(event => ({ id: newcomerOf(event), note: whenOf(event.time) }));

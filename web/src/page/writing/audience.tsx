@@ -2,12 +2,13 @@
 
 import type { VNode } from 'preact';
 import { useState } from 'preact/hooks';
+import { EVERYONE, mentionedIds } from '../../model/mentions.ts';
 import { mayInvite } from '../../shared/messages.ts';
 import type { DraftContent } from '../drafts.ts';
 import { groupSize } from '../groups.ts';
-import { isNonMember, membersOf, mentionsIn } from '../room/members.ts';
+import { isNonMember, MAX_GROUPS, MAX_PEOPLE, membersOf, mentionableIn, mentionsIn } from '../room/members.ts';
 import { namesOf } from '../room/title.tsx';
-import { personOf, request, roomOf } from '../session.ts';
+import { me, personOf, request, roomOf } from '../session.ts';
 import { t } from '../words.ts';
 import { DialogForm, showDialog } from './dialogs.tsx';
 
@@ -25,12 +26,21 @@ export function crowdWarning(room: string, { text, chosen = [] }: DraftContent):
   return mentionAll && zones.size > 1 ? t('crowd-in-zones', { people, zones: zones.size }) : t('crowd', { people });
 }
 
+/** Returns a warning if the text names more users or groups than one message can mention, or an empty string. */
+function limitWarning(room: string, { text, chosen = [] }: DraftContent): string {
+  const { mentions = [], mentionGroups = [] } = mentionsIn(room, text, chosen, '');
+  if (mentions.length < MAX_PEOPLE && mentionGroups.length < MAX_GROUPS) return '';
+  const covered = new Set([...mentions, ...mentionGroups, EVERYONE, me.peek()]);
+  const over = [...mentionedIds(text, mentionableIn(room), chosen)].filter(id => !covered.has(id)).length;
+  return over ? t('mentions-over', { people: MAX_PEOPLE, groups: MAX_GROUPS, over }) : '';
+}
+
 /** Shows a confirmation dialog if needed, and returns whether it did. `send` is called if the user confirms. */
 export function askAboutMentions(room: string, writing: DraftContent, send: () => void): boolean {
   if (!writing.text.includes('@')) return false;
   const { mentions = [] } = mentionsIn(room, writing.text, writing.chosen ?? [], '');
   const missing = mentions.filter(person => isNonMember(room, person));
-  const warning = crowdWarning(room, writing);
+  const warning = `${crowdWarning(room, writing)} ${limitWarning(room, writing)}`.trim();
   if (!warning && !missing.length) return false;
   showDialog(t('audience-title'), <Question room={room} warning={warning} missing={missing} send={send} />);
   return true;

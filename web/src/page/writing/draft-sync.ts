@@ -21,7 +21,6 @@ const RETRY_MS = 30_000;
 /** After this time, an upload that the server does not list has failed. */
 const ATTEMPT_MS = 60_000;
 const PAGE = 1000;
-const MAX_PAGES = 20;
 
 type States = Record<string, SyncState>;
 
@@ -130,7 +129,7 @@ async function listPage(pageSize: number, pageToken: string): Promise<ListDrafts
 async function list(states: States): Promise<void> {
   mustList = false;
   const found = new Map<string, Version>();
-  let [pageToken, pages, isComplete] = ['', 0, true];
+  let [pageToken, isComplete] = ['', true];
   do {
     const page = await listPage(PAGE, pageToken);
     if (!page) return;
@@ -138,9 +137,9 @@ async function list(states: States): Promise<void> {
       found.set(placeOf(room, threadSeq), { seq: Number(seq), text });
     pageToken = page.nextPageToken ?? '';
     isComplete &&= !page.incomplete;
-  } while (pageToken && ++pages < MAX_PAGES);
+  } while (pageToken);
   for (const place of new Set([...Object.keys(states), ...found.keys()])) {
-    const remote = found.get(place) ?? (isComplete && !pageToken ? NO_VERSION : undefined);
+    const remote = found.get(place) ?? (isComplete ? NO_VERSION : undefined);
     if (!remote) continue;
     const state = states[place] ?? { base: NO_VERSION };
     const { attempt } = state as Partial<SyncState>;

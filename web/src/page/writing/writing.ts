@@ -20,6 +20,7 @@ export { DraftsPage } from './drafts-page.tsx';
 export { Fold, mayFold } from './fold.tsx';
 export { FollowBar } from './follow.tsx';
 export { FormatBar, FormatButton, formatByKey } from './format.tsx';
+export { GroupEvent } from './group-event.tsx';
 export { HookEvent } from './hook-event.tsx';
 export { ImportedEvent, ImportMark } from './imported.tsx';
 export { changeRefused, SendOptions } from './later.tsx';

@@ -4,32 +4,11 @@ import { randomBytes } from 'node:crypto';
 import { test } from 'node:test';
 import { accessibilityViolations } from '../accessibility.ts';
 import type { Cluster } from '../cluster.ts';
+import { approvedImport } from '../imports.ts';
 import { type People, waitForMessage, waitUntilInView } from '../people.ts';
 import { button, roomLink } from '../sidebar.ts';
 
 const START_US = Date.parse('2019-03-01T11:00:00Z') * 1000;
-
-/** Requests and approves an import. Returns a function that calls its methods as the requesting operator. */
-async function approvedImport(cluster: Cluster) {
-  cluster.makeOperator('olga');
-  await cluster.personId('olga');
-  const sha256 = 'ab'.repeat(32);
-  const counts = { matchedUsers: '2', unmatchedUsers: '1', rooms: '3', messages: '154' };
-  const manifest = {
-    source: 'slack',
-    workspace: 'T1',
-    fileName: 'export.zip',
-    sha256,
-    mappingSha256: sha256,
-    ...counts,
-  };
-  type Requested = { import: { number: string } };
-  const { number } = (await cluster.call<Requested>('alice', 'ImportService/RequestImport', { manifest })).import;
-  await cluster.call('olga', 'AccountService/ConfirmAct', { id: number });
-  await cluster.waitApplied();
-  return <Result>(method: string, body: object) =>
-    cluster.call<Result>('alice', `ImportService/${method}`, { requestId: undefined, importNumber: number, ...body });
-}
 
 export function imported(world: () => { cluster: Cluster; people: People }): void {
   test('imported history shows its original author and time, is marked, and is never new', async context => {

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Cluster } from '../cluster.ts';
 import { type People, sendMessage, waitForMessage } from '../people.ts';
-import { button, pickUser, section } from '../sidebar.ts';
+import { button, pickUser, roomLink, section } from '../sidebar.ts';
 
 export function notes(world: () => { cluster: Cluster; people: People }): void {
   test('notes to self open the same searchable conversation from every entry point', async () => {
@@ -46,5 +46,30 @@ export function notes(world: () => { cluster: Cluster; people: People }): void {
     await waitForMessage(nuria, 'The mockups');
     assert.deepEqual(await section(nuria, 'Direct messages').getByRole('link').allInnerTexts(), ['Notes to self']);
     await nuria.context().close();
+  });
+
+  test('a group DM that all others have left does not become the notes to self', async () => {
+    const { cluster, people } = world();
+    const others = ['nils', 'noor'];
+    const ids = await Promise.all(others.map(name => cluster.personId(name)));
+    const { room } = await cluster.call<{ room: { id: string } }>('nadia', 'RoomService/OpenGroupTalk', {
+      people: ids,
+    });
+    await cluster.send('nils', room.id, 'We are off');
+    const nadia = await people.openAs('nadia', { path: `/rooms/${room.id}` });
+    await waitForMessage(nadia, 'We are off');
+    await cluster.waitUntilRead('nadia', room.id);
+    for (const name of others) await cluster.call(name, 'RoomService/LeaveRoom', { room: room.id });
+    await roomLink(nadia, room.id).getByText('Group DM (only you)').waitFor();
+    assert.equal(await nadia.getByText('This is your own space').count(), 0);
+
+    await nadia.keyboard.press('Control+k');
+    await nadia.keyboard.type('notes');
+    await nadia.getByRole('option', { name: 'Notes to self' }).click();
+    await nadia.getByText('This is your own space').waitFor();
+    assert.ok(!nadia.url().includes(room.id));
+    const titles = await section(nadia, 'Direct messages').getByRole('link').allInnerTexts();
+    assert.deepEqual(titles.sort(), ['Group DM (only you)', 'Notes to self']);
+    await nadia.context().close();
   });
 }

@@ -59,6 +59,51 @@ offboard-effect = { $kind ->
     }
 lock-out-text = { $name } wird sofort überall abgemeldet und kann sich erst wieder anmelden, wenn ein Operator das Konto reaktiviert.
 let-in = Reaktivieren
+people-pending = Einladung ausstehend
+people-sponsor = Sponsor: { $name }
+bulk-invite = Per E-Mail einladen
+bulk-invite-text = Jede Adresse erhält ein Mitarbeiterkonto und eine E-Mail mit einem Link zur Einrichtung. Der Digest-Worker versendet die E-Mails und muss deshalb laufen.
+bulk-invite-addresses = E-Mail-Adressen
+bulk-invite-example =
+    anna@example.com
+    Bernd Meyer <bernd@example.com>
+    Carla Ruiz; carla@example.com
+bulk-invite-formats = Geben Sie pro Zeile eine Person ein. Sie können Namen und Adressen auch als zwei Spalten aus einer Tabelle oder CSV-Datei einfügen.
+bulk-invite-repeats = { $lines ->
+        [one] 1 Zeile wiederholt eine Adresse.
+       *[other] { $lines } Zeilen wiederholen eine Adresse.
+    } Jede Adresse wird einmal eingeladen.
+bulk-invite-bad = { $lines ->
+        [one] 1 Zeile ist fehlerhaft und wird übersprungen, wenn Sie sie nicht korrigieren.
+       *[other] { $lines } Zeilen sind fehlerhaft und werden übersprungen, wenn Sie sie nicht korrigieren.
+    }
+bulk-invite-problem = Zeile { $number }: { $problem ->
+        [several] Schreiben Sie jede Adresse in eine eigene Zeile.
+        [columns] Verwenden Sie höchstens zwei Spalten, für Name und Adresse.
+        [quotes] Ein Anführungszeichen ist nicht geschlossen.
+       *[address] Es wurde keine gültige E-Mail-Adresse gefunden.
+    }
+bulk-invite-send = { $people ->
+        [0] Einladungen senden
+        [one] 1 Einladung senden
+       *[other] { $people } Einladungen senden
+    }
+bulk-invite-progress = { $done } von { $all } Adressen verarbeitet. Lassen Sie diesen Tab geöffnet.
+bulk-invite-summary = Eingeladen: { $invited }. Konto bereits vorhanden: { $existing }. Nicht eingeladen: { $unsent }.
+bulk-invite-results = Ergebnisse
+bulk-invite-state = { $state ->
+        [invited] Eingeladen
+        [exists] Hat bereits ein Konto
+        [deactivated] Hat bereits ein Konto, das deaktiviert ist
+        [failed] Fehlgeschlagen: { $fault }
+        [stopped] Nicht gesendet
+       *[waiting] Wartet
+    }
+bulk-invite-worker = Der Digest-Worker versendet die E-Mails. Falls sie nicht ankommen, prüfen Sie, ob er läuft und Ihren Mailserver erreicht.
+bulk-invite-stop = Anhalten
+bulk-invite-retry-all = Alle erneut versuchen
+bulk-invite-edit = Übrige Zeilen bearbeiten
+bulk-invite-done = Fertig
 invite-person = Benutzer einladen
 invite-operator = Erfordert die Genehmigung eines weiteren Operators.
 invite-link = Senden Sie diesen Link an die eingeladene Person. Er kann einmal verwendet werden und gilt sieben Tage. Nach der Annahme erscheint die Person in der Liste.

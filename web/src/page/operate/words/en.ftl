@@ -59,6 +59,51 @@ offboard-effect = { $kind ->
     }
 lock-out-text = { $name } will be signed out everywhere immediately, and can't sign in until an operator reactivates the account.
 let-in = Reactivate
+people-pending = Invitation pending
+people-sponsor = Sponsor: { $name }
+bulk-invite = Invite by e-mail
+bulk-invite-text = Each address gets an employee's account, and an e-mail with a link to set it up. The digest worker sends the e-mails, so it must be running.
+bulk-invite-addresses = E-mail addresses
+bulk-invite-example =
+    ann@example.com
+    Bob Meyer <bob@example.com>
+    Carla Ruiz, carla@example.com
+bulk-invite-formats = Enter one person on each line. You can also paste names and addresses as two columns from a spreadsheet or a CSV file.
+bulk-invite-repeats = { $lines ->
+        [one] 1 line repeats an address.
+       *[other] { $lines } lines repeat an address.
+    } Each address is invited once.
+bulk-invite-bad = { $lines ->
+        [one] 1 line can't be used, and will be skipped unless you correct it.
+       *[other] { $lines } lines can't be used, and will be skipped unless you correct them.
+    }
+bulk-invite-problem = Line { $number }: { $problem ->
+        [several] Put each address on its own line.
+        [columns] Use at most two columns, for the name and the address.
+        [quotes] A quotation mark is not closed.
+       *[address] No valid e-mail address was found.
+    }
+bulk-invite-send = { $people ->
+        [0] Send invitations
+        [one] Send 1 invitation
+       *[other] Send { $people } invitations
+    }
+bulk-invite-progress = Processed { $done } of { $all } addresses. Keep this tab open.
+bulk-invite-summary = Invited: { $invited }. Already had an account: { $existing }. Not invited: { $unsent }.
+bulk-invite-results = Results
+bulk-invite-state = { $state ->
+        [invited] Invited
+        [exists] Already has an account
+        [deactivated] Already has an account, which is deactivated
+        [failed] Failed: { $fault }
+        [stopped] Not sent
+       *[waiting] Waiting
+    }
+bulk-invite-worker = The digest worker sends the e-mails. If they don't arrive, check that it is running and can reach your mail server.
+bulk-invite-stop = Stop
+bulk-invite-retry-all = Retry all
+bulk-invite-edit = Edit remaining lines
+bulk-invite-done = Done
 invite-person = Invite a user
 invite-operator = Requires approval by another operator.
 invite-link = Send this link to the new user. It works once and expires in seven days. The user appears in the list after accepting.

@@ -213,6 +213,10 @@ deed = { $kind ->
         [auditor_read] hat auf das Audit-Log zugegriffen
         [export] hat Daten exportiert
         [account_changed] hat Berechtigungen geändert
+        [account_created] hat ein Konto erstellt
+        [link_created] hat einen Einladungs- oder Passwort-Link erstellt
+        [reset_mailed] hat einen Passwort-Link per E-Mail senden lassen
+        [guest_end_set] hat den Ablauf eines Gastkontos geändert
         [case_saved] hat einen Fall erstellt oder geändert
         [scope_asked] hat Zugriff für einen Auditor beantragt
         [scope_ended] hat den Zugriff eines Auditors widerrufen
@@ -251,7 +255,6 @@ not-accepted = { $people ->
         [one] 1 Benutzer hat noch nicht zugestimmt
        *[other] { $people } Benutzer haben noch nicht zugestimmt
     }
-and-more = Und { $people } weitere.
 
 ## Integrität
 proof-text = Die Server, die das Audit-Log speichern, signieren gemeinsam einen kryptografischen Fingerabdruck aller Einträge. Diese Prüfung erkennt nachträglich geänderte, entfernte oder eingefügte Einträge.
@@ -291,6 +294,7 @@ collection-made = { $messages ->
        *[other] { $messages } Nachrichten · erstellt am { $day } von { $who }
     }
 collection-empty = Diese Sammlung ist leer
+collection-partly-shown = Nur die ersten { $messages } Nachrichten werden angezeigt und nach Schlagwort gefiltert. Ein Export enthält alle Nachrichten.
 collections-text = Sammlungen bündeln relevante Nachrichten mit Notizen und Schlagwörtern. Sie sind für alle sichtbar, die an diesem Fall arbeiten.
 no-collections = Noch keine Sammlungen
 no-collections-text = Fügen Sie Nachrichten aus einer Unterhaltung oder aus Suchergebnissen hinzu.
@@ -310,6 +314,43 @@ collected-by = Hinzugefügt von { $who } am { $day }
 collected-gone = Diese Nachricht ist nicht für Sie freigegeben oder wurde endgültig gelöscht.
 change-note = Notiz bearbeiten
 take-out = Aus der Sammlung entfernen
+user-export = Nachrichten einer Person exportieren
+user-export-text = Der Export enthält nur, was Ihr genehmigter Umfang in diesem Fall abdeckt:
+user-export-no-direct = Ihr Umfang erlaubt keinen Export von Direktnachrichten. Deckt er welche von dieser Person ab, wird der Download abgelehnt. Bitten Sie einen Records Officer um einen Umfang mit „Export von Direktnachrichten erlauben“.
+user-export-no-scope = Sie haben in diesem Fall keinen genehmigten Umfang zum Lesen von Nachrichten. Bitten Sie einen Records Officer um Zugriff auf die Person und den Zeitraum. Ein zweiter Records Officer oder Operator muss ihn genehmigen.
+user-export-cases = Fälle anzeigen
+user-export-user = Person
+user-export-no-user = Wählen Sie eine Person aus.
+user-export-first = Erster Tag
+user-export-last = Letzter Tag
+user-export-days = Beide Tage zählen mit, in Ihrer Zeitzone ({ $zone }). Ein leeres Feld bedeutet keine Begrenzung.
+user-export-files = Anhänge einschließen
+user-export-period = { $ends ->
+        [first-last] { $first } bis { $last }
+        [first-open] ab { $first }
+        [open-last] bis { $last }
+       *[open-open] gesamter Zeitraum
+    }
+user-export-part = Teil { $part } von { $parts }
+user-export-note = Verfasst von { $name }, { $period } ({ $zone }), soweit der Umfang des Auditors es abdeckte.
+user-export-note-incomplete = Unvollständig: Der Export, der diese Sammlung erstellt hat, ist nicht abgeschlossen.
+user-export-step = { $step ->
+        [listing] Bisher gefundene Einträge: { $found }.
+        [collecting] Zu Sammlungen hinzugefügte Einträge: { $collected } von { $found }.
+        [downloading] Gefundene Einträge: { $found }. Heruntergeladene Archive: { $saved } von { $parts }.
+        [empty] In Ihrem Umfang wurde für diesen Zeitraum nichts von dieser Person gefunden. Prüfen Sie die Person und die Daten. Deckt Ihr Umfang sie nicht ab, bitten Sie einen Records Officer um einen größeren.
+       *[done] Der Export ist abgeschlossen. In Ihrem Umfang gefundene Einträge: { $found }. Dazu zählen Nachrichten, Entwürfe, Reaktionen, Raumnamen und Themen.
+    }
+user-export-stopped = Der Export wurde vorzeitig angehalten.
+user-export-size = { $entries ->
+        [one] 1 Eintrag
+       *[other] { $entries } Einträge
+    }
+user-export-options = Jedes Archiv ist auch als Sammlung gespeichert. Dort finden Sie weitere Formate, laufende Nummern und Schwärzungen.
+user-export-download = Herunterladen
+user-export-resume = Fortsetzen
+user-export-new = Neuer Export
+user-export-done = Fertig
 hand-over = Sammlung exportieren
 hand-over-text = Das Archiv enthält alle Versionen jeder Nachricht, die Personen mit Zugriff und einen Integritätsnachweis.
 hand-over-as = Format

@@ -213,6 +213,10 @@ deed = { $kind ->
         [auditor_read] accessed the audit log
         [export] exported data
         [account_changed] changed a user's permissions
+        [account_created] created an account
+        [link_created] created an invitation or password reset link
+        [reset_mailed] had a password reset link sent by e-mail
+        [guest_end_set] changed when a guest's account expires
         [case_saved] created or updated a case
         [scope_asked] requested access for an auditor
         [scope_ended] revoked an auditor's access
@@ -251,7 +255,6 @@ not-accepted = { $people ->
         [one] 1 user hasn't accepted yet
        *[other] { $people } users haven't accepted yet
     }
-and-more = And { $people } more.
 
 ## Integrity
 proof-text = The servers that store the audit log jointly sign a cryptographic fingerprint of all its entries. This check detects entries that were later changed, removed or inserted.
@@ -291,6 +294,7 @@ collection-made = { $messages ->
        *[other] { $messages } messages · created on { $day } by { $who }
     }
 collection-empty = This collection is empty
+collection-partly-shown = Only the first { $messages } messages are shown and filtered by tag. An export includes all messages.
 collections-text = Collections group relevant messages with notes and tags. Everyone working on this case can see them.
 no-collections = No collections yet
 no-collections-text = Add messages from a conversation or from search results.
@@ -310,6 +314,43 @@ collected-by = Added by { $who } on { $day }
 collected-gone = This message is outside your scope or has been erased.
 change-note = Edit note
 take-out = Remove from collection
+user-export = Export a user's messages
+user-export-text = The export contains only what your approved scope in this case covers:
+user-export-no-direct = Your scope does not allow exporting direct messages. If it covers any from this user, the download is refused. Ask a records officer for a scope with “Allow exporting direct messages”.
+user-export-no-scope = You have no approved scope for reading messages in this case. Ask a records officer to grant you access to the user and the period. A second records officer or operator must approve it.
+user-export-cases = View cases
+user-export-user = User
+user-export-no-user = Select a user.
+user-export-first = First day
+user-export-last = Last day
+user-export-days = Both days are included, in your time zone ({ $zone }). Leave a day empty for no limit.
+user-export-files = Include attachments
+user-export-period = { $ends ->
+        [first-last] { $first } to { $last }
+        [first-open] from { $first }
+        [open-last] until { $last }
+       *[open-open] all dates
+    }
+user-export-part = part { $part } of { $parts }
+user-export-note = Written by { $name }, { $period } ({ $zone }), as far as the auditor's scope covered it.
+user-export-note-incomplete = Incomplete: the export that created this collection has not finished.
+user-export-step = { $step ->
+        [listing] Entries found so far: { $found }.
+        [collecting] Entries added to collections: { $collected } of { $found }.
+        [downloading] Entries found: { $found }. Archives downloaded: { $saved } of { $parts }.
+        [empty] Nothing from this user in this period was found within your scope. Check the user and the dates. If your scope does not cover them, ask a records officer for a wider one.
+       *[done] Export complete. Entries found within your scope: { $found }. They include messages, drafts, reactions, room names and topics.
+    }
+user-export-stopped = The export has stopped before the end.
+user-export-size = { $entries ->
+        [one] 1 entry
+       *[other] { $entries } entries
+    }
+user-export-options = Each archive is also saved as a collection. Open it for other formats, production numbers or masking.
+user-export-download = Download
+user-export-resume = Resume
+user-export-new = New export
+user-export-done = Done
 hand-over = Export collection
 hand-over-text = Download an archive with every version of each message, who had access to it, and proof that nothing was altered.
 hand-over-as = Format

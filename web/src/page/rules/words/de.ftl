@@ -103,7 +103,10 @@ rehearsal-rule = { $answer ->
         [ask] Hätten eine Rückfrage ausgelöst
        *[log] Wären protokolliert worden
     }: { $messages }.
-rehearsal-room = Ausgeschlossene Benutzer: { $names }. Von ihnen gesendete Nachrichten: { $stopped }. Nachrichten, die sie nicht erhalten hätten: { $unread }.
+rehearsal-room = Ausgeschlossene Benutzer: { $more ->
+        [0] { $names }
+       *[other] { $names } und { $more } weitere
+    }. Von ihnen gesendete Nachrichten: { $stopped }. Nachrichten, die sie nicht erhalten hätten: { $unread }.
 
 ## Webhook-Ziele
 targets = Webhook-Ziele

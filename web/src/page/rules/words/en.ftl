@@ -106,7 +106,10 @@ rehearsal-rule = { $answer ->
         [one] 1 message.
        *[other] { $messages } messages.
     }
-rehearsal-room = Excluded users: { $names }. Messages they sent: { $stopped }. Messages they would not have received: { $unread }.
+rehearsal-room = Excluded users: { $more ->
+        [0] { $names }
+       *[other] { $names } and { $more } more
+    }. Messages they sent: { $stopped }. Messages they would not have received: { $unread }.
 
 ## Webhook targets
 targets = Webhook targets

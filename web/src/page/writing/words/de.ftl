@@ -199,6 +199,10 @@ ack-waiting = Wartet auf Ihre Bestätigung
 audience-title = Diese Nachricht senden?
 crowd = Bis zu { $people } Personen werden benachrichtigt.
 crowd-in-zones = Bis zu { $people } Personen in { $zones } Zeitzonen werden benachrichtigt.
+mentions-over = Eine Nachricht kann höchstens { $people } Personen und { $groups } Gruppen erwähnen. { $over ->
+        [one] 1 Erwähnung löst
+       *[other] { $over } Erwähnungen lösen
+    } keine Benachrichtigung aus.
 audience-missing = { $people ->
         [one] { $names } ist nicht in diesem Raum und wird nicht benachrichtigt.
        *[other] { $names } sind nicht in diesem Raum und werden nicht benachrichtigt.
@@ -263,6 +267,10 @@ arrivals-joined = { $people ->
         [one] { $who } ist beigetreten
        *[other] { $who } sind beigetreten
     }
+arrivals-added = { $people ->
+        [one] { $who } wurde automatisch hinzugefügt
+       *[other] { $who } wurden automatisch hinzugefügt
+    }
 arrivals-others = { $others } weitere
 arrivals-all = Alle anzeigen
 arrivals-title = Neue Mitglieder
@@ -279,6 +287,17 @@ resend-failed = { $method ->
     }
 later-unconfirmed = Nach einem Standortausfall angehalten, weil sie schon gesendet oder zurückgezogen worden sein könnte. Wenn Sie bestätigen, wird sie zur geplanten Zeit gesendet, oder sofort, falls diese vorbei ist.
 later-confirm = Bestätigen
+
+## Rooms that follow a group
+event-group = { $kind ->
+        [group_linked] { $audience ->
+                [everyone] { $who } hat diesen Raum zum Standardraum für alle Beschäftigten gemacht
+                [named] { $who } hat diesen Raum mit der Gruppe { $name } verknüpft
+               *[unknown] { $who } hat diesen Raum mit einer Gruppe verknüpft
+            }
+        [group_unlinked] { $who } hat das automatische Hinzufügen und Entfernen von Mitgliedern beendet
+       *[removed] { $whom } gehört nicht mehr zur Gruppe dieses Raums und wurde entfernt
+    }
 
 ## Webhooks
 event-hook = { $kind ->

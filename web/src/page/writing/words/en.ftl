@@ -190,6 +190,10 @@ ack-waiting = Waiting for your confirmation
 audience-title = Send this message?
 crowd = This will notify up to { $people } people.
 crowd-in-zones = This will notify up to { $people } people in { $zones } time zones.
+mentions-over = A message can mention at most { $people } people and { $groups } groups. { $over ->
+        [one] 1 mention
+       *[other] { $over } mentions
+    } in this message won't notify anyone.
 audience-missing = { $people ->
         [one] { $names } isn't in this room and won't be notified.
        *[other] { $names } aren't in this room and won't be notified.
@@ -251,6 +255,10 @@ command-leave-private = This conversation is private. You may need an invitation
 text-unfold = Show all
 text-fold = Show less
 arrivals-joined = { $who } joined
+arrivals-added = { $people ->
+        [one] { $who } was added automatically
+       *[other] { $who } were added automatically
+    }
 arrivals-others = { $others } others
 arrivals-all = Show everyone
 arrivals-title = New members
@@ -267,6 +275,17 @@ resend-failed = { $method ->
     }
 later-unconfirmed = On hold after an office outage, because it may already have been sent or cancelled. If you confirm, it is sent at its scheduled time, or now if that time has passed.
 later-confirm = Confirm
+
+## Rooms that follow a group
+event-group = { $kind ->
+        [group_linked] { $audience ->
+                [everyone] { $who } made this a default room for all employees
+                [named] { $who } linked this room to the group { $name }
+               *[unknown] { $who } linked this room to a group
+            }
+        [group_unlinked] { $who } stopped adding and removing members automatically
+       *[removed] { $whom } was removed because they are no longer in this room's group
+    }
 
 ## Webhooks
 event-hook = { $kind ->
