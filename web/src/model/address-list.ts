@@ -62,7 +62,7 @@ function parseLine(line: string): Invitee | BadLine['problem'] {
   const email = address.trim().replace(/^mailto:/i, '');
   if (!ADDRESS.test(email)) return /@.*\s.*@/.test(email) ? 'several' : 'address';
   if (cells.length > 2) return 'columns';
-  const name = cells.find(other => other !== cell) ?? unquoted(label);
+  const name = unquoted(label) || (cells.find(other => other !== cell) ?? '');
   // E-mail programs repeat the address if they know no name.
   if (name.toLowerCase() === email.toLowerCase()) return { name: '', email };
   return name.includes('@') ? 'several' : { name, email };

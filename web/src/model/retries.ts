@@ -1,4 +1,4 @@
 import { isRetryable, Refused } from '../session/fault.ts';
 
-/** Whether a change was refused permanently. Its request id would repeat that refusal, so a new attempt needs a new id. */
+/** Whether a change was refused permanently. A new attempt needs a new request id, or it is refused too. */
 export const isFinal = (error: unknown): boolean => error instanceof Refused && !isRetryable(error.fault);

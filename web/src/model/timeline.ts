@@ -396,7 +396,7 @@ function withoutImportTimes(rows: Entry[]): Entry[] {
   });
 }
 
-/** An import lists its former members among the current ones, as `left` events. A room's group adds without a sender. */
+/** An import lists its former members among the current ones, as `left` events. Automatic adds have no sender. */
 const isArrival = ({ event: { kind, sender, imported, origin } }: Entry): boolean =>
   Boolean(sender || (kind === 'invited' && !origin)) && (kind === 'joined' || kind === (imported ? 'left' : 'invited'));
 

@@ -15,6 +15,7 @@ test('a line can have an address, a name with an address, or two columns', () =>
       `Ann\u00a0Lee\t\t${EMAIL}`,
       `"Ann Lee","${EMAIL}";`,
       `Ann Lee;<${EMAIL}>`,
+      `Ann Lee <${EMAIL}>\tSales`,
     ],
     'Lee, Ann': [
       `Lee, Ann <${EMAIL}>`,

@@ -27,8 +27,9 @@ export function firstDay(): void {
     await dialog.getByText('1 line repeats an address.').waitFor();
     assert.deepEqual(await accessibilityViolations(alice), []);
 
+    const hasProgress = alice.waitForFunction(() => document.querySelector('progress')?.value);
     await button(dialog, `Send ${STAFF + 2} invitations`).click();
-    await dialog.getByRole('progressbar').waitFor();
+    await hasProgress;
     await dialog.getByText(`Invited: ${STAFF}. Already had an account: 1. Not invited: 2.`).waitFor();
     const results = dialog.getByRole('listitem');
     assert.match(await results.nth(0).innerText(), /long@example.com>\s+Failed: .*name/);
