@@ -1,6 +1,6 @@
-const CACHE = 'hansard-' + "b18a2c60ea5a";
-const FILES = ["/","/icon.svg","/assets/common-BxtdE0J-.js","/assets/common-D9qKKX0e.js","/assets/files-DCahOjBG.js","/assets/index-S_77YN0h.js","/assets/opening-D7OT7oJt.css","/assets/worker-DpWfj0de.js"];
-const WORDS = {"de":["/assets/words-de-DamlZ8KD.js"],"en":["/assets/words-en-jCcXejYh.js"]};
+const CACHE = 'hansard-' + "a64f624e4caa";
+const FILES = ["/","/icon.svg","/assets/common-C04VTQ7A.js","/assets/common-CvDAt0he.js","/assets/files-Doiv7CqG.js","/assets/index-Bj9JwUlT.js","/assets/opening-D7OT7oJt.css","/assets/worker-BNbt40C4.js"];
+const WORDS = {"de":["/assets/words-de-Lj1ZkgmP.js"],"en":["/assets/words-en-BtJzDUfp.js"]};
 const PRECACHED = [...FILES, ...(WORDS[location.search.slice(1)] ?? Object.values(WORDS).flat())];
 const TIMEOUT_MS = 4000;
 const ANY = { ignoreVary: true };

@@ -4,7 +4,7 @@ import { Check } from 'lucide';
 import type { VNode } from 'preact';
 import { useEffect, useRef, useState } from 'preact/hooks';
 import type { ListInboxResponseJson, MentionJson } from '../gen/hansard/v1/message_pb.ts';
-import { Excerpt } from './panel/pins.tsx';
+import { Excerpt } from './panel/excerpt.tsx';
 import { showError } from './room/actions.ts';
 import { RoomTitle } from './room/title.tsx';
 import { navigate, queryParams } from './route.ts';

@@ -4,7 +4,7 @@ import type { VNode } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
 import { dayAndTimeOf, timeOf } from '../model/time.ts';
 import { clusterNow } from '../shared/clock.ts';
-import { Excerpt } from './panel/pins.tsx';
+import { Excerpt } from './panel/excerpt.tsx';
 import { showError } from './room/actions.ts';
 import { messageOf } from './room/open-room.ts';
 import { titleOf } from './room/title.tsx';

@@ -8,7 +8,7 @@ import { morningAfter } from '../../model/morning.ts';
 import type { Entry } from '../../model/timeline.ts';
 import { clusterNow } from '../../shared/clock.ts';
 import { draftOf, putDraft } from '../drafts.ts';
-import { Excerpt } from '../panel/pins.tsx';
+import { Excerpt } from '../panel/excerpt.tsx';
 import { isWritable, showError } from '../room/actions.ts';
 import { me, request, roomOf } from '../session.ts';
 import { Icon } from '../ui/icon.tsx';

@@ -8,9 +8,10 @@ import type { DraftContent } from '../drafts.ts';
 import { groupSize } from '../groups.ts';
 import { isNonMember, MAX_GROUPS, MAX_PEOPLE, membersOf, mentionableIn, mentionsIn } from '../room/members.ts';
 import { namesOf } from '../room/title.tsx';
-import { me, personOf, request, roomOf } from '../session.ts';
+import { me, personOf, roomOf } from '../session.ts';
 import { t } from '../words.ts';
 import { DialogForm, showDialog } from './dialogs.tsx';
+import { inviteAll } from './invite.ts';
 
 /** A message that would notify at least this many users needs the sender's confirmation. */
 const CROWD = 20;
@@ -58,7 +59,7 @@ function Question({ room, warning, missing, send }: Props): VNode {
   const known = roomOf(room).value;
   const names = namesOf(missing);
   const submit = async (): Promise<undefined> => {
-    if (invites) for (const person of missing) await request('RoomService/InviteMember', { room, person });
+    if (invites) await inviteAll(room, missing);
     send();
   };
   return (

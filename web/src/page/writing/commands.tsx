@@ -25,6 +25,7 @@ import { t } from '../words.ts';
 import { DialogForm, showDialog } from './dialogs.tsx';
 import { withEmojiNamesReplaced } from './emoji-names.ts';
 import { hookCommandsOf, loadWhileTyping } from './hook-commands.tsx';
+import { inviteAll } from './invite.ts';
 import { inviteesIn } from './short-names.tsx';
 import { faultOfTime, whenOf } from './times.ts';
 
@@ -153,7 +154,7 @@ async function invite({ room, rest, writing }: Invocation): Promise<string> {
   }
   const people = await inviteesIn(writing);
   if (!people.length) throw validationError('command-invite-usage');
-  for (const person of people) await request('RoomService/InviteMember', { room: room.id, person });
+  await inviteAll(room.id, people);
   const readsBack = room.historyShared || room.visibility === 'VISIBILITY_PUBLIC';
   return t(readsBack ? 'command-invited' : 'command-invited-from-now', { names: namesOf(people) });
 }

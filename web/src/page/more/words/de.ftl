@@ -299,3 +299,8 @@ time-zone = Zeitzone
 
 ## Webhooks
 webhooks = Webhooks
+
+## Pinned messages
+unpin = Lösen
+no-pins = Keine angehefteten Nachrichten
+no-pins-text = Wählen Sie „Für alle anheften“ im Menü einer wichtigen Nachricht.

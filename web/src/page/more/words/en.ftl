@@ -298,3 +298,8 @@ time-zone = Time zone
 
 ## Webhooks
 webhooks = Webhooks
+
+## Pinned messages
+unpin = Unpin
+no-pins = No pinned messages
+no-pins-text = To keep an important message easy to find, choose “Pin for everyone” in its menu.

@@ -1,1 +1,0 @@
-import{Nn as e}from"./common-D9qKKX0e.js";var t=t=>e(t).replace(/(^|[ -])\p{Ll}/gu,e=>e.toUpperCase());export{t};

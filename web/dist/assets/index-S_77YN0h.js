@@ -1,1 +1,0 @@
-import{Dr as e,L as t,Pt as n,Si as r,Xa as i,bi as a,li as o,n as s,t as c,ui as l,uo as u,ur as d,yi as f}from"./common-D9qKKX0e.js";var p=n.peek().language,m=f(p?[p]:navigator.languages);await r(m),e(sessionStorage.getItem(`hansard.token`)??void 0),addEventListener(`click`,l),i(),c(),t(),u(d(s,{}),document.body),navigator.serviceWorker?.register(o(a())).catch(()=>void 0);
