@@ -29,7 +29,7 @@ pub(crate) const MAX_RESET_AGE_US: i64 = 24 * 3_600 * 1_000_000;
 /// The maximum number of attempts to send an e-mail that the server rejects.
 const MAX_ATTEMPTS: u32 = 30;
 
-/// How long a request whose link was refused is left alone. Each refusal is an entry of the audit log.
+/// How long a request whose link was refused is not tried again. Each refusal is an entry of the audit log.
 const REFUSED_PAUSE: Duration = Duration::from_secs(6 * 3_600);
 
 /// How many e-mails can wait for another attempt. Further links stay requested in `meta` meanwhile.

@@ -86,7 +86,7 @@ pub(super) async fn change_password(
     if !holder.account.attributes.has(Attribute::UserName) {
         let text = "your account has no user name, so you could not sign in with a password: ask an operator for a password \
                     reset link, which also lets you choose a user name";
-        return Err(status::new(Code::FailedPrecondition, reason::BAD_NAME, text).into());
+        return Err(refuse::frame(reason::BAD_NAME, text).into());
     }
     check_new(&password, holder.name())?;
     if sign_in.identity.accounts().password(holder.person).await?.is_some() {

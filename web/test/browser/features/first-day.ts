@@ -75,7 +75,7 @@ people = ["${await cluster.personId('pia')}"]
     await editor.fill(draft.replace('Support may follow.', 'Support has declined.'));
     await button(alice, 'Submit for approval').click();
     await alice.getByText('Proposed, not active').waitFor();
-    assert.deepEqual(await alice.locator('.lines-of-book :is(.old, .new) code').allInnerTexts(), [
+    assert.deepEqual(await alice.locator('ol :is(.old, .new) code').allInnerTexts(), [
       'invited_by = ["sales"] # Support may follow.',
       'invited_by = ["sales"] # Support has declined.',
     ]);
