@@ -170,9 +170,10 @@ async fn keep_omitted_parts(sender: &Sender<'_>, room: RoomId, seq: u64, update:
     if update.attachment_bytes.is_some_and(|count| count < update.text.len()) {
         return Ok(());
     }
-    let read =
-        v1::ListHistoryRequest { room: room.to_string(), after_seq: seq - 1, page_size: 1, ..Default::default() };
-    let Some(old) = sender.call(&read).await?.events.into_iter().find(|event| event.seq == seq) else { return Ok(()) };
+    let Some(mut old) = read_event(sender, room, seq).await? else { return Ok(()) };
+    if old.changed_by_seq > 0 {
+        old = read_event(sender, room, old.changed_by_seq).await?.unwrap_or_default();
+    }
     let start = old.text.len().saturating_sub(old.attachment_bytes as usize);
     let Some((head, attachments)) = old.text.split_at_checked(start) else { return Ok(()) };
     let (head, attachments) = match update.attachment_bytes {
@@ -184,6 +185,12 @@ async fn keep_omitted_parts(sender: &Sender<'_>, room: RoomId, seq: u64, update:
     }
     (update.attachment_bytes, update.text) = (Some(attachments.len()), format!("{head}\n{attachments}"));
     Ok(())
+}
+
+async fn read_event(sender: &Sender<'_>, room: RoomId, seq: u64) -> Result<Option<v1::Event>, Status> {
+    let read =
+        v1::ListHistoryRequest { room: room.to_string(), after_seq: seq - 1, page_size: 1, ..Default::default() };
+    Ok(sender.call(&read).await?.events.into_iter().find(|event| event.seq == seq))
 }
 
 async fn permalink(sender: &Sender<'_>, origin: &str, body: &[u8]) -> Result<Value, Status> {

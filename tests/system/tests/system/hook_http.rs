@@ -161,8 +161,8 @@ fn slack_api_posts_updates_and_links_with_a_bots_token() {
         (body["channel"], body["ts"]) = (json!(room), json!(ts));
         call("chat.update", body)["text"].clone()
     };
-    assert_eq!(update(json!({"attachments": [{"text": "disk"}]})), "resolved\n> disk");
-    assert_eq!(update(json!({"text": "closed"})), "closed\n> disk");
+    assert_eq!(update(json!({"attachments": [{"text": "disk"}]})), "resolved\ndisk");
+    assert_eq!(update(json!({"text": "closed"})), "closed\ndisk");
     assert_eq!(update(json!({"text": "closed", "attachments": []})), "closed");
     let owner = Caller::new(cluster, "hilde").id;
     let direct = call("chat.postMessage", json!({"channel": owner, "text": "for you"}));

@@ -102,7 +102,8 @@ async fn sponsor_invites_a_guest_who_answers_and_resets_their_password() {
 
     guest.token = phone.token(site).unwrap();
     sam.ok("GuestService/SetGuestEnd", json!({"person": dana}));
-    eventually("the guest is locked out", || guest.call("RoomService/ListRooms", json!({})).0 == 401).await;
+    eventually("the guest is locked out", || guest.refusal("RoomService/ListRooms", json!({})) == "PERSON_INACTIVE")
+        .await;
     let events = Caller::new(&cluster, "alice").ok("AuditService/ListDeeds", json!({"kind": "guest_end_set"}));
     assert!(events.to_string().contains(&dana), "{events}");
 }
