@@ -1,6 +1,6 @@
-const CACHE = 'hansard-' + "a64f624e4caa";
-const FILES = ["/","/icon.svg","/assets/common-C04VTQ7A.js","/assets/common-CvDAt0he.js","/assets/files-Doiv7CqG.js","/assets/index-Bj9JwUlT.js","/assets/opening-D7OT7oJt.css","/assets/worker-BNbt40C4.js"];
-const WORDS = {"de":["/assets/words-de-Lj1ZkgmP.js"],"en":["/assets/words-en-BtJzDUfp.js"]};
+const CACHE = 'hansard-' + "f027e2196877";
+const FILES = ["/","/icon.svg","/assets/common-DR9V8V5G.js","/assets/common-DlTcbr97.js","/assets/files-BSCujztP.js","/assets/index-1wLBwfvf.js","/assets/opening-D7OT7oJt.css","/assets/worker-BNbt40C4.js"];
+const WORDS = {"de":["/assets/words-de-Cuqk54Dl.js"],"en":["/assets/words-en-CWdf96rU.js"]};
 const PRECACHED = [...FILES, ...(WORDS[location.search.slice(1)] ?? Object.values(WORDS).flat())];
 const TIMEOUT_MS = 4000;
 const ANY = { ignoreVary: true };

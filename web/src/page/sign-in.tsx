@@ -81,7 +81,9 @@ export function SignIn(): VNode {
   const ended = signInFault.value;
   return (
     <Card title={title}>
-      {ended?.reason && <p class="quiet">{ended.code === PERMISSION_DENIED ? textOf(ended) : t('session-ended')}</p>}
+      {ended?.reason && !fault && (
+        <p class="quiet">{ended.code === PERMISSION_DENIED ? textOf(ended) : t('session-ended')}</p>
+      )}
       {fault && (
         <p class="fault" role="alert">
           {fault}

@@ -131,6 +131,11 @@ export function sponsors(world: () => { cluster: Cluster; people: People }): voi
       await button(line.getByRole('dialog'), 'End now').click();
       await line.getByText('Ended').waitFor();
       await later.getByRole('heading', { name: 'Sign in to Acme' }).waitFor();
+      await signIn(later, 'Carla', PASSWORD);
+      await later.getByRole('alert').getByText('the person who invited you').waitFor();
+      await sam.goto(`/rooms/${room}?details`);
+      await sam.locator('.people li', { hasText: 'Carla' }).getByText('Globex · Access ended').waitFor();
+      await sam.goto('/contacts');
       await button(line, 'Reactivate').click();
       await button(line, 'Save').click();
       await line.getByText('Active', { exact: true }).waitFor();
@@ -227,6 +232,7 @@ export function sponsors(world: () => { cluster: Cluster; people: People }): voi
       const refused = await beginInvitation(sam, 'Hal');
       await refused.getByLabel('Organisation').fill('Stark');
       // The room gets its first guest while the dialog is open.
+      await createGuest('Carla', 'Globex');
       const person = await createGuest('Gina', 'Umbrella');
       await cluster.call('sam', 'RoomService/InviteMember', { room, person, role: 'ROLE_GUEST' });
       await button(refused, 'Invite').click();
@@ -238,6 +244,19 @@ export function sponsors(world: () => { cluster: Cluster; people: People }): voi
       const dialog = await beginInvitation(sam, 'Ivo');
       assert.equal(await dialog.getByLabel('Organisation').inputValue(), 'Umbrella');
       assert.equal(await dialog.getByLabel('Organisation').isEditable(), false);
+
+      // An address in another domain, or of another organisation's guest, may be a different customer.
+      const [address, confirmation] = [
+        dialog.getByLabel('E-mail', { exact: true }),
+        dialog.getByLabel('works for Umbrella'),
+      ];
+      await address.fill('gus@elsewhere.example');
+      await dialog.getByText('addresses in another domain').waitFor();
+      await address.fill(emailOf('Carla'));
+      await dialog.getByText('as a guest of Globex').waitFor();
+      assert.equal(await confirmation.evaluate(box => (box as HTMLInputElement).form?.checkValidity()), false);
+      await address.fill(emailOf('Ivo'));
+      await confirmation.waitFor({ state: 'detached' });
       await dialog.getByLabel('Copy a link').check();
       await button(dialog, 'Invite').click();
       await linkIn(dialog);

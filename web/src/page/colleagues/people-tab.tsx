@@ -5,7 +5,6 @@ import { useEffect, useState } from 'preact/hooks';
 import type { ListDirectoryResponseJson as Found } from '../../gen/hansard/v1/person_pb.ts';
 import { findPeople } from '../directory.ts';
 import { canWriteTo, openDirect } from '../palette.tsx';
-import { PersonCard } from '../panel/person.tsx';
 import { StatusEmoji, useLocalTime } from '../people.tsx';
 import { showError } from '../room/actions.ts';
 import { hasLevel3 } from '../server.ts';
@@ -13,10 +12,13 @@ import { cachePeople, call, me, personOf } from '../session.ts';
 import { Avatar, Outsider } from '../ui/avatar.tsx';
 import { Dialog } from '../ui/dialog.tsx';
 import { Icon } from '../ui/icon.tsx';
+import { lazy } from '../ui/lazy.tsx';
 import { byName, nameOf } from '../ui/name.ts';
 import { Empty, Loading } from '../ui/states.tsx';
 import { t } from '../words.ts';
 import { PAGE, SearchBar, ShowMore } from './controls.tsx';
+
+const PersonCard = lazy(async () => (await import('../more.ts')).PersonCard);
 
 const DEBOUNCE_MS = 200;
 

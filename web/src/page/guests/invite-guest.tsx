@@ -25,7 +25,11 @@ interface Context extends Sponsorship {
   room: string;
   /** The organisation of the room's guests. Empty if it has none. */
   organisation: string;
+  /** The e-mail domains of those guests. */
+  domains: string[];
 }
+
+const domainOf = (address = ''): string => /@([^@]+)$/.exec(address.trim().toLowerCase())?.[1] ?? '';
 
 /** Renders nothing unless the policy lets the user invite guests. */
 export function InviteGuest({ room }: { room: string }): VNode | null {
@@ -52,8 +56,10 @@ export function InviteGuest({ room }: { room: string }): VNode | null {
 async function readContext(room: string): Promise<Context> {
   const [sponsorship] = await Promise.all([readSponsorship(), readMembers(room)]);
   const own = new Map(sponsorship.guests.map(({ person }) => [person?.id, person]));
-  const organisations = membersOf(room).map(({ id }) => (own.get(id) ?? peekPerson(id))?.organisation);
-  return { ...sponsorship, room, organisation: organisations.find(Boolean) ?? '' };
+  const members = membersOf(room).map(({ id }) => own.get(id) ?? peekPerson(id));
+  const guests = members.filter(member => member?.organisation);
+  const domains = guests.map(guest => domainOf(guest?.email || guest?.userName));
+  return { ...sponsorship, room, organisation: guests[0]?.organisation ?? '', domains };
 }
 
 function GuestDialog({ context, onClose }: { context: Context; onClose: () => void }): VNode {
@@ -104,7 +110,29 @@ function GuestDialog({ context, onClose }: { context: Context; onClose: () => vo
   );
 }
 
-function GuestFields({ organisation, maxDays }: Context): VNode {
+/** The room decides the organisation, so an address that suggests another one needs a confirmation. */
+function OrganisationCheck({ context, email }: { context: Context; email: string }): VNode | null {
+  const { organisation, domains, guests } = context;
+  const address = email.trim().toLowerCase();
+  const known = guests.filter(({ person }) => person?.email?.toLowerCase() === address).map(({ person }) => person);
+  const isOfRoom = (name = ''): boolean => name.toLowerCase() === organisation.toLowerCase();
+  if (!organisation || !domainOf(address) || known.some(person => isOfRoom(person?.organisation))) return null;
+  const other = known[0]?.organisation;
+  if (!other && domains.includes(domainOf(address))) return null;
+  return (
+    <label class="choice-line">
+      <input key={address} type="checkbox" required />
+      <span>
+        {t('guest-confirm', { organisation })}
+        <small class="fault">{other ? t('guest-of-other', { other }) : t('guest-other-domain')}</small>
+      </span>
+    </label>
+  );
+}
+
+function GuestFields(context: Context): VNode {
+  const { organisation, maxDays } = context;
+  const [email, setEmail] = useState('');
   return (
     <>
       <label>
@@ -113,7 +141,14 @@ function GuestFields({ organisation, maxDays }: Context): VNode {
       </label>
       <label>
         {t('email')}
-        <input name="email" type="email" required maxlength={254} autocomplete="off" />
+        <input
+          name="email"
+          type="email"
+          required
+          maxlength={254}
+          autocomplete="off"
+          onInput={event => setEmail(event.currentTarget.value)}
+        />
       </label>
       <label>
         {t('guest-organisation')}
@@ -128,6 +163,7 @@ function GuestFields({ organisation, maxDays }: Context): VNode {
         />
         <small>{t(organisation ? 'guest-organisation-fixed' : 'guest-organisation-text')}</small>
       </label>
+      <OrganisationCheck context={context} email={email} />
       <ExpiryField days={DEFAULT_DAYS} maxDays={maxDays} />
       {canGenerateSecrets && (
         <fieldset>

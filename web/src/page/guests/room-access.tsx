@@ -57,6 +57,7 @@ export function RoomAccessForm({ room, person, onDone, onCancel }: Props): VNode
       <label>
         {t('contact-reason')}
         <input name="reason" required pattern=".*\S.*" maxlength={512} autocomplete="off" autofocus />
+        <small>{t('access-reason-text')}</small>
       </label>
       {!peers && (
         <label class="choice-line">

@@ -95,7 +95,8 @@ function BadLines({ bad }: { bad: BadLine[] }): VNode {
 
 function Results({ onClose }: { onClose: () => void }): VNode {
   const all = invitations.value;
-  const skipped = useMemo(() => parseAddresses(typedList.value).bad.length, [typedList.value]);
+  const bad = useMemo(() => parseAddresses(typedList.value).bad, [typedList.value]);
+  const skipped = bad.length;
   const [pending, unsent] = [all.filter(isPending).length, all.filter(isUnsent)];
   const invited = all.filter(({ state }) => state === 'invited').length;
   const existing = all.length - pending - unsent.length - invited;
@@ -115,6 +116,7 @@ function Results({ onClose }: { onClose: () => void }): VNode {
           : t('bulk-invite-summary', { invited, existing, unsent: unsent.length + skipped })}
       </p>
       {pending > 0 && <progress aria-label={t('bulk-invite')} max={all.length} value={all.length - pending} />}
+      {!pending && skipped > 0 && <BadLines bad={bad} />}
       {/* A scrollable region must be focusable. */}
       <ul class="lines" tabIndex={0} aria-label={t('bulk-invite-results')}>
         {shown.map(invitation => (

@@ -200,8 +200,9 @@ function Topic({ id, mayChange }: { id: string; mayChange: boolean }): VNode | n
 }
 
 function Organisation({ id }: { id: string }): VNode | null {
-  const name = personOf(id).value?.organisation;
-  return name ? <span class="organisation">{stripBidi(name)}</span> : null;
+  const { organisation = '', inactive } = personOf(id).value ?? {};
+  const name = stripBidi(organisation);
+  return name ? <span class="organisation">{inactive ? t('member-ended', { name }) : name}</span> : null;
 }
 
 interface MembersProps {

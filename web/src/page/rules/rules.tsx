@@ -34,6 +34,10 @@ const EXAMPLE = `# [segments.support]
 # name = "Support can message customers"
 # between = ["support"]
 # and = ["outside"]
+
+# [guests]
+# invited_by = ["support"]
+# url = "https://partners.example.com"
 `;
 
 /** Unsaved policy texts, keyed by the version that each is based on. */

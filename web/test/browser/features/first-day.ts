@@ -32,8 +32,9 @@ export function firstDay(): void {
     await hasProgress;
     await dialog.getByText(`Invited: ${STAFF}. Already had an account: 1. Not invited: 2.`).waitFor();
     const results = dialog.getByRole('listitem');
-    assert.match(await results.nth(0).innerText(), /long@example.com>\s+Failed: .*name/);
-    assert.match(await results.nth(1).innerText(), /^known@example.com\s+Already has an account/);
+    assert.match(await results.nth(0).innerText(), /^Typo;typo@example\s+Line 2/);
+    assert.match(await results.nth(1).innerText(), /long@example.com>\s+Failed: .*name/);
+    assert.match(await results.nth(2).innerText(), /^known@example.com\s+Already has an account/);
     assert.deepEqual(await accessibilityViolations(alice), []);
     await button(dialog, 'Try again').click();
     await button(dialog, 'Edit remaining lines').click();

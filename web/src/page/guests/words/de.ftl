@@ -3,6 +3,9 @@ guest-invite = Gast einladen
 guest-organisation = Organisation
 guest-organisation-text = Das Unternehmen des Gastes. Gäste verschiedener Organisationen können keinen Raum teilen.
 guest-organisation-fixed = In diesem Raum sind Gäste dieser Organisation. Erstellen Sie für Gäste einer anderen einen eigenen Raum.
+guest-confirm = Dieser Gast arbeitet für { $organisation }
+guest-other-domain = Die Gäste dieses Raums haben Adressen in einer anderen Domain. Erstellen Sie für einen anderen Kunden einen eigenen Raum.
+guest-of-other = Sie haben diese Adresse als Gast von { $other } eingeladen. Wenn das stimmt, erstellen Sie einen eigenen Raum.
 guest-last-day = Zugang bis
 guest-last-day-text = { $days ->
         [one] Höchstens 1 Tag ab heute. Sie können den Zugang später verlängern.
@@ -56,6 +59,7 @@ guest-new-link = Neuen Link kopieren
 access-title = Genehmigung für { $name } anfragen
 access-text = Laut Unternehmensrichtlinie ist eine Genehmigung nötig, bevor { $name } diesem Raum beitreten kann.
 access-approvers = Zuständig für die Genehmigung: { $names }.
+access-reason-text = Nennen Sie den Raum und den Kunden. Wer genehmigt, ist vielleicht nicht in diesem Raum.
 access-history = Frühere Nachrichten einschließen
 access-history-text = Andernfalls sind nur Nachrichten ab dem Beitritt sichtbar.
 access-history-unshared = Der Verlauf dieses Raums ist nicht freigegeben. Die Auswahl wirkt nur, wenn ein Besitzer vor der Genehmigung „Verlauf freigeben“ wählt.

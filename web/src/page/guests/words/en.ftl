@@ -3,6 +3,9 @@ guest-invite = Invite a guest
 guest-organisation = Organisation
 guest-organisation-text = The guest's company. Guests of different organisations can't share a room.
 guest-organisation-fixed = This room has guests of this organisation. For a guest of another one, create a separate room.
+guest-confirm = This guest works for { $organisation }
+guest-other-domain = The room's guests have addresses in another domain. If this is another customer, create a separate room.
+guest-of-other = You have invited this address as a guest of { $other }. If that is right, create a separate room.
 guest-last-day = Access until
 guest-last-day-text = { $days ->
         [one] At most 1 day from today. You can extend it later.
@@ -54,6 +57,7 @@ guest-new-link = Copy a new link
 access-title = Request approval to add { $name }
 access-text = Company policy requires approval before { $name } can join this room.
 access-approvers = { $names } can approve your request.
+access-reason-text = Name the room and the customer. The approver may not be in this room.
 access-history = Include earlier messages
 access-history-text = Otherwise they see only messages sent after they join.
 access-history-unshared = This room doesn't share its history. This takes effect only if an owner chooses “Share history” before the approval.

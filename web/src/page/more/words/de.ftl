@@ -304,3 +304,11 @@ webhooks = Webhooks
 unpin = Lösen
 no-pins = Keine angehefteten Nachrichten
 no-pins-text = Wählen Sie „Für alle anheften“ im Menü einer wichtigen Nachricht.
+
+## A user's card
+their-time = Ortszeit
+write = Nachricht
+invitation-pending = Eingeladen, aber noch nicht beigetreten
+profile-organisation = Organisation
+profile-sponsor = Betreut von
+member-ended = { $name } · Zugang beendet

@@ -303,3 +303,11 @@ webhooks = Webhooks
 unpin = Unpin
 no-pins = No pinned messages
 no-pins-text = To keep an important message easy to find, choose “Pin for everyone” in its menu.
+
+## A user's card
+their-time = Local time
+write = Message
+invitation-pending = Invited, but has not accepted yet
+profile-organisation = Organisation
+profile-sponsor = Sponsor
+member-ended = { $name } · Access ended

@@ -1,1 +1,0 @@
-import{Mi as e,ki as t}from"./common-C04VTQ7A.js";await t(Object.assign({"./words/de.ftl":()=>e(()=>import(`./guests-de-D5ASdLJ9.js`).then(e=>e.default),[]),"./words/en.ftl":()=>e(()=>import(`./guests-en-CR0HY2wo.js`).then(e=>e.default),[])}));

@@ -1,0 +1,1 @@
+export{v as save}from"./common-DR9V8V5G.js";

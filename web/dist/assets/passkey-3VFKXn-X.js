@@ -1,0 +1,1 @@
+export{n as signInByPasskey}from"./common-P1pkq2rd.js";
