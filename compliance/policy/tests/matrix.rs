@@ -67,6 +67,7 @@ fn actions() -> Vec<(&'static str, Action, Content, Facts<'static>)> {
         Facts { subject: Some(subject), ..Facts::default() }
     };
     let reaction = || Content { reaction: Some("x".into()), ..Content::default() };
+    let everyone = || Content { reason: Some("everyone".into()), ..Content::default() };
     let (none, nothing) = (Content::default, Facts::default());
     let due = |content| Content { due: Some("9".into()), ..content };
     let invite = |role| Action::Invite { room: ROOM, person: OTHER, role };
@@ -146,6 +147,21 @@ fn actions() -> Vec<(&'static str, Action, Content, Facts<'static>)> {
         ("unshare history", Action::UnshareHistory { room: ROOM }, none(), nothing),
         ("restrict posting", Action::RestrictPosting { room: ROOM }, none(), nothing),
         ("open posting", Action::OpenPosting { room: ROOM }, none(), nothing),
+        ("link a group", Action::LinkGroup { room: ROOM }, everyone(), nothing),
+        (
+            "link a group, as an operator",
+            Action::LinkGroup { room: ROOM },
+            everyone(),
+            Facts { operator: true, ..nothing },
+        ),
+        ("unlink the group", Action::UnlinkGroup { room: ROOM }, none(), nothing),
+        ("add by group", Action::AddByGroup { room: ROOM, person: OTHER, link_seq: 2, synced_us: 0 }, none(), nothing),
+        (
+            "remove by group",
+            Action::RemoveByGroup { room: ROOM, person: OTHER, link_seq: 2, synced_us: 0 },
+            everyone(),
+            subject(Role::Member, true, false),
+        ),
         ("join a call", Action::JoinCall { room: ROOM, target: 5 }, none(), target(OTHER)),
         ("follow a thread", Action::FollowThread { room: ROOM, target: 5, stop: false }, none(), target(OTHER)),
         ("remind about another's message", Action::RemindNow { room: ROOM, target: 5 }, none(), target(OTHER)),
