@@ -30,7 +30,7 @@ pub(super) struct Notes {
     pub(super) room: Option<String>,
     sponsor: String,
     employee: String,
-    /// The guests whose requests were approved.
+    /// The guests who were seen to enter the room.
     pub(super) guests: Vec<String>,
     /// How often the employee was seen to enter or leave the room.
     pub(super) moves: usize,
@@ -44,8 +44,27 @@ struct Users {
     history: History,
 }
 
-/// Runs until the faults have ended.
-pub(super) async fn run(routers: usize, history: History, mut rng: StdRng) -> turmoil::Result {
+/// Runs until the faults have ended. Only a leap of all clocks justifies giving up, because guests, approvals and the
+/// directory's token then expire.
+pub(super) async fn run(routers: usize, history: History, rng: StdRng) -> turmoil::Result {
+    // A leap is recorded when the faults end.
+    let has_leapt = async || {
+        while !history.with(|inner| inner.features.must_stop) {
+            sleep(PAUSE).await;
+        }
+        history.with(|inner| inner.leapt_us > 0)
+    };
+    tokio::select! {
+        biased;
+        true = has_leapt() => Ok(()),
+        result = Box::pin(admit(routers, history.clone(), rng)) => match result {
+            Err(error) if matches!(error.downcast_ref(), Some(ClientError::Refused(_))) && has_leapt().await => Ok(()),
+            result => result,
+        },
+    }
+}
+
+async fn admit(routers: usize, history: History, mut rng: StdRng) -> turmoil::Result {
     let connect = |name: &str, is_operator| {
         let config = Config::new((0..routers).map(router_url), token(name, is_operator));
         Box::pin(Client::connect(Config { connector: Some(connector()), ..config }))
@@ -145,10 +164,10 @@ impl Users {
         let ask = asks.into_iter().find(|ask| ask.person == guest).ok_or("the request for the room is missing")?.id;
         let allow = async |approver: Client| approver.allow_room_access(&ask, (&guest, &self.room), false, None).await;
         retry(&self.approver, allow).await?;
-        self.note(|notes| notes.guests.push(guest.clone()));
         while !self.has_member(&guest).await? {
             sleep(PAUSE).await;
         }
+        self.note(|notes| notes.guests.push(guest.clone()));
         Ok(guest)
     }
 
