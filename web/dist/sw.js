@@ -1,5 +1,5 @@
-const CACHE = 'hansard-' + "f027e2196877";
-const FILES = ["/","/icon.svg","/assets/common-DR9V8V5G.js","/assets/common-DlTcbr97.js","/assets/files-BSCujztP.js","/assets/index-1wLBwfvf.js","/assets/opening-D7OT7oJt.css","/assets/worker-BNbt40C4.js"];
+const CACHE = 'hansard-' + "6ff5dc591b99";
+const FILES = ["/","/icon.svg","/assets/common-ClLH5_Jc.js","/assets/common-DfFSnLuO.js","/assets/files--mLZiAeS.js","/assets/index-Bhu28j5y.js","/assets/opening-D7OT7oJt.css","/assets/worker-BNbt40C4.js"];
 const WORDS = {"de":["/assets/words-de-Cuqk54Dl.js"],"en":["/assets/words-en-CWdf96rU.js"]};
 const PRECACHED = [...FILES, ...(WORDS[location.search.slice(1)] ?? Object.values(WORDS).flat())];
 const TIMEOUT_MS = 4000;

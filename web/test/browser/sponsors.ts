@@ -134,7 +134,7 @@ export function sponsors(world: () => { cluster: Cluster; people: People }): voi
       await signIn(later, 'Carla', PASSWORD);
       await later.getByRole('alert').getByText('the person who invited you').waitFor();
       await sam.goto(`/rooms/${room}?details`);
-      await sam.locator('.people li', { hasText: 'Carla' }).getByText('Globex · Access ended').waitFor();
+      await sam.locator('.people li', { hasText: 'Carla' }).getByText('Access ended · Globex').waitFor();
       await sam.goto('/contacts');
       await button(line, 'Reactivate').click();
       await button(line, 'Save').click();
@@ -246,15 +246,16 @@ export function sponsors(world: () => { cluster: Cluster; people: People }): voi
       assert.equal(await dialog.getByLabel('Organisation').isEditable(), false);
 
       // An address in another domain, or of another organisation's guest, may be a different customer.
-      const [address, confirmation] = [
-        dialog.getByLabel('E-mail', { exact: true }),
-        dialog.getByLabel('works for Umbrella'),
-      ];
+      const [address, confirmation] = [dialog.locator('[name=email]'), dialog.getByLabel('works for Umbrella')];
       await address.fill('gus@elsewhere.example');
+      const isValid = (): Promise<unknown> => address.evaluate(it => (it as HTMLInputElement).form?.checkValidity());
       await dialog.getByText('addresses in another domain').waitFor();
+      assert.equal(await isValid(), false);
+      await confirmation.check();
+      assert.equal(await isValid(), true);
       await address.fill(emailOf('Carla'));
-      await dialog.getByText('as a guest of Globex').waitFor();
-      assert.equal(await confirmation.evaluate(box => (box as HTMLInputElement).form?.checkValidity()), false);
+      await dialog.getByText('your guest from Globex').waitFor();
+      assert.equal(await isValid(), false);
       await address.fill(emailOf('Ivo'));
       await confirmation.waitFor({ state: 'detached' });
       await dialog.getByLabel('Copy a link').check();
@@ -319,6 +320,21 @@ export function sponsors(world: () => { cluster: Cluster; people: People }): voi
         [false],
       );
       await Promise.all([sam, alice].map(page => page.context().close()));
+    });
+
+    test('a sponsor who types /invite can request the approval that it needs', async () => {
+      const { cluster, people } = await prepared();
+      const room = await cluster.createRoom('Cyberdyne offer', ['sam'], PRIVATE);
+      const person = await createGuest('Miles', 'Cyberdyne');
+      await cluster.call('sam', 'RoomService/InviteMember', { room, person, role: 'ROLE_GUEST' });
+      const sam = await people.openAs('sam', { path: `/rooms/${room}` });
+      await composer(sam).pressSequentially('/invite @una, please\n');
+      const dialog = sam.getByRole('dialog', { name: 'Request approval to add una' });
+      await dialog.getByLabel('Reason').fill('Cyberdyne needs an engineer');
+      await button(dialog, 'Send request').click();
+      await dialog.waitFor({ state: 'detached' });
+      assert.equal(await composer(sam).inputValue(), '');
+      await sam.context().close();
     });
 
     test("a room's members follow a directory group until an owner unlinks it", async () => {

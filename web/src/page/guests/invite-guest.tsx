@@ -17,7 +17,7 @@ import { type AddedGuest, addGuest } from './add-guest.ts';
 import { Delivery, type DeliveryMethod } from './delivery.tsx';
 import { ExpiryField } from './expiry-field.tsx';
 import { RoomAccessForm } from './room-access.tsx';
-import { readGuestPage, readSponsorship, type Sponsorship } from './sponsored.ts';
+import { hasEnded, readGuestPage, readSponsorship, type Sponsorship } from './sponsored.ts';
 
 const DEFAULT_DAYS = 30;
 
@@ -110,29 +110,39 @@ function GuestDialog({ context, onClose }: { context: Context; onClose: () => vo
   );
 }
 
-/** The room decides the organisation, so an address that suggests another one needs a confirmation. */
-function OrganisationCheck({ context, email }: { context: Context; email: string }): VNode | null {
-  const { organisation, domains, guests } = context;
-  const address = email.trim().toLowerCase();
-  const known = guests.filter(({ person }) => person?.email?.toLowerCase() === address).map(({ person }) => person);
-  const isOfRoom = (name = ''): boolean => name.toLowerCase() === organisation.toLowerCase();
-  if (!organisation || !domainOf(address) || known.some(person => isOfRoom(person?.organisation))) return null;
-  const other = known[0]?.organisation;
-  if (!other && domains.includes(domainOf(address))) return null;
+/** Returns the organisation of the sponsor's current guest at this address, unless it is the room's. */
+function otherOrganisation({ organisation, guests }: Context, email: string): string {
+  const known = guests
+    .map(({ person = {} }) => person)
+    .filter(it => it.email?.toLowerCase() === email && !hasEnded(it));
+  const isOfRoom = known.some(it => it.organisation?.toLowerCase() === organisation.toLowerCase());
+  return organisation && !isOfRoom ? (known[0]?.organisation ?? '') : '';
+}
+
+/** The room decides the organisation, so an address in another domain than its guests' needs a confirmation. */
+function DomainCheck({ organisation }: { organisation: string }): VNode {
+  const [isConfirmed, setConfirmed] = useState(false);
   return (
     <label class="choice-line">
-      <input key={address} type="checkbox" required />
+      <input
+        type="checkbox"
+        ref={box => box?.setCustomValidity(isConfirmed ? '' : t('guest-other-domain'))}
+        onChange={event => setConfirmed(event.currentTarget.checked)}
+      />
       <span>
         {t('guest-confirm', { organisation })}
-        <small class="fault">{other ? t('guest-of-other', { other }) : t('guest-other-domain')}</small>
+        <small class="fault">{t('guest-other-domain')}</small>
       </span>
     </label>
   );
 }
 
 function GuestFields(context: Context): VNode {
-  const { organisation, maxDays } = context;
+  const { organisation, domains, maxDays } = context;
   const [email, setEmail] = useState('');
+  const other = otherOrganisation(context, email);
+  const conflict = other && t('guest-of-other', { other });
+  const isUnfamiliar = organisation && domainOf(email) && !domains.includes(domainOf(email));
   return (
     <>
       <label>
@@ -147,8 +157,10 @@ function GuestFields(context: Context): VNode {
           required
           maxlength={254}
           autocomplete="off"
-          onInput={event => setEmail(event.currentTarget.value)}
+          ref={field => field?.setCustomValidity(conflict)}
+          onInput={event => setEmail(event.currentTarget.value.trim().toLowerCase())}
         />
+        {conflict && <small class="fault">{conflict}</small>}
       </label>
       <label>
         {t('guest-organisation')}
@@ -163,7 +175,7 @@ function GuestFields(context: Context): VNode {
         />
         <small>{t(organisation ? 'guest-organisation-fixed' : 'guest-organisation-text')}</small>
       </label>
-      <OrganisationCheck context={context} email={email} />
+      {isUnfamiliar && !conflict && <DomainCheck key={domainOf(email)} organisation={organisation} />}
       <ExpiryField days={DEFAULT_DAYS} maxDays={maxDays} />
       {canGenerateSecrets && (
         <fieldset>

@@ -58,7 +58,7 @@ function ListForm({ onClose }: { onClose: () => void }): VNode {
         <small>{t('bulk-invite-formats')}</small>
       </label>
       {repeats > 0 && <p class="quiet">{t('bulk-invite-repeats', { lines: repeats })}</p>}
-      {bad.length > 0 && <BadLines bad={bad} />}
+      {bad.length > 0 && <BadLines bad={bad} title={t('bulk-invite-bad', { lines: bad.length })} />}
       <footer>
         <button type="button" class="button" onClick={onClose}>
           {t('cancel')}
@@ -71,8 +71,7 @@ function ListForm({ onClose }: { onClose: () => void }): VNode {
   );
 }
 
-function BadLines({ bad }: { bad: BadLine[] }): VNode {
-  const title = t('bulk-invite-bad', { lines: bad.length });
+function BadLines({ bad, title }: { bad: BadLine[]; title: string }): VNode {
   return (
     <div>
       <p class="fault" role="status">
@@ -116,7 +115,7 @@ function Results({ onClose }: { onClose: () => void }): VNode {
           : t('bulk-invite-summary', { invited, existing, unsent: unsent.length + skipped })}
       </p>
       {pending > 0 && <progress aria-label={t('bulk-invite')} max={all.length} value={all.length - pending} />}
-      {!pending && skipped > 0 && <BadLines bad={bad} />}
+      {!pending && skipped > 0 && <BadLines bad={bad} title={t('bulk-invite-skipped')} />}
       {/* A scrollable region must be focusable. */}
       <ul class="lines" tabIndex={0} aria-label={t('bulk-invite-results')}>
         {shown.map(invitation => (

@@ -59,8 +59,7 @@ function Question({ room, warning, missing, send }: Props): VNode {
   const known = roomOf(room).value;
   const names = namesOf(missing);
   const submit = async (): Promise<undefined> => {
-    if (invites) await inviteAll(room, missing);
-    send();
+    if (!invites || (await inviteAll(room, missing))) send();
   };
   return (
     <DialogForm action={t('send')} submit={submit}>

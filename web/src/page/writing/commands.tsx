@@ -154,7 +154,7 @@ async function invite({ room, rest, writing }: Invocation): Promise<string> {
   }
   const people = await inviteesIn(writing);
   if (!people.length) throw validationError('command-invite-usage');
-  await inviteAll(room.id, people);
+  if (!(await inviteAll(room.id, people))) return '';
   const readsBack = room.historyShared || room.visibility === 'VISIBILITY_PUBLIC';
   return t(readsBack ? 'command-invited' : 'command-invited-from-now', { names: namesOf(people) });
 }

@@ -1,12 +1,16 @@
 import { needsApproval, refusedAccess } from '../blocked.ts';
 import { request } from '../session.ts';
 
-/** Invites users one by one. If one needs approval, it offers to request it, and fails. */
-export async function inviteAll(room: string, people: string[]): Promise<void> {
+/** Invites users one by one. At the first who needs approval, it offers to request that, and returns false. */
+export async function inviteAll(room: string, people: string[]): Promise<boolean> {
   for (const person of people) {
-    await request('RoomService/InviteMember', { room, person }).catch(error => {
-      if (needsApproval(error)) refusedAccess.value = { room, person };
-      throw error;
-    });
+    try {
+      await request('RoomService/InviteMember', { room, person });
+    } catch (error) {
+      if (!needsApproval(error)) throw error;
+      refusedAccess.value = { room, person };
+      return false;
+    }
   }
+  return true;
 }

@@ -5,7 +5,7 @@ guest-organisation-text = Das Unternehmen des Gastes. Gäste verschiedener Organ
 guest-organisation-fixed = In diesem Raum sind Gäste dieser Organisation. Erstellen Sie für Gäste einer anderen einen eigenen Raum.
 guest-confirm = Dieser Gast arbeitet für { $organisation }
 guest-other-domain = Die Gäste dieses Raums haben Adressen in einer anderen Domain. Erstellen Sie für einen anderen Kunden einen eigenen Raum.
-guest-of-other = Sie haben diese Adresse als Gast von { $other } eingeladen. Wenn das stimmt, erstellen Sie einen eigenen Raum.
+guest-of-other = Das ist Ihr Gast von { $other }, der einen eigenen Raum braucht. Wenn die Organisation falsch ist, beenden Sie zuerst sein Konto.
 guest-last-day = Zugang bis
 guest-last-day-text = { $days ->
         [one] Höchstens 1 Tag ab heute. Sie können den Zugang später verlängern.

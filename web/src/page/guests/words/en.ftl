@@ -5,7 +5,7 @@ guest-organisation-text = The guest's company. Guests of different organisations
 guest-organisation-fixed = This room has guests of this organisation. For a guest of another one, create a separate room.
 guest-confirm = This guest works for { $organisation }
 guest-other-domain = The room's guests have addresses in another domain. If this is another customer, create a separate room.
-guest-of-other = You have invited this address as a guest of { $other }. If that is right, create a separate room.
+guest-of-other = This is your guest from { $other }, so they need a separate room. If that organisation is wrong, end their account first.
 guest-last-day = Access until
 guest-last-day-text = { $days ->
         [one] At most 1 day from today. You can extend it later.

@@ -311,4 +311,4 @@ write = Nachricht
 invitation-pending = Eingeladen, aber noch nicht beigetreten
 profile-organisation = Organisation
 profile-sponsor = Betreut von
-member-ended = { $name } · Zugang beendet
+member-ended = Zugang beendet · { $name }

@@ -310,4 +310,4 @@ write = Message
 invitation-pending = Invited, but has not accepted yet
 profile-organisation = Organisation
 profile-sponsor = Sponsor
-member-ended = { $name } · Access ended
+member-ended = Access ended · { $name }

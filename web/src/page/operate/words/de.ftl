@@ -73,6 +73,7 @@ bulk-invite-repeats = { $lines ->
         [one] 1 Zeile wiederholt eine Adresse.
        *[other] { $lines } Zeilen wiederholen eine Adresse.
     } Jede Adresse wird einmal eingeladen.
+bulk-invite-skipped = Übersprungene Zeilen
 bulk-invite-bad = { $lines ->
         [one] 1 Zeile ist fehlerhaft und wird übersprungen, wenn Sie sie nicht korrigieren.
        *[other] { $lines } Zeilen sind fehlerhaft und werden übersprungen, wenn Sie sie nicht korrigieren.

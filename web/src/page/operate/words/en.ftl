@@ -73,6 +73,7 @@ bulk-invite-repeats = { $lines ->
         [one] 1 line repeats an address.
        *[other] { $lines } lines repeat an address.
     } Each address is invited once.
+bulk-invite-skipped = Skipped lines
 bulk-invite-bad = { $lines ->
         [one] 1 line can't be used, and will be skipped unless you correct it.
        *[other] { $lines } lines can't be used, and will be skipped unless you correct them.

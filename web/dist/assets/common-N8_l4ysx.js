@@ -1,1 +1,0 @@
-import{Mi as e,ki as t}from"./common-DlTcbr97.js";await t(Object.assign({"./words/de.ftl":()=>e(()=>import(`./guests-de-BbJg86fQ.js`).then(e=>e.default),[]),"./words/en.ftl":()=>e(()=>import(`./guests-en-BPR5JSgX.js`).then(e=>e.default),[])}));

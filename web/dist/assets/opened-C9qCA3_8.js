@@ -1,1 +1,0 @@
-export{v as save}from"./common-DR9V8V5G.js";

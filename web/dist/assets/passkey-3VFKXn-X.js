@@ -1,1 +1,0 @@
-export{n as signInByPasskey}from"./common-P1pkq2rd.js";

@@ -1,0 +1,1 @@
+export{n as signInByPasskey}from"./common-DrncP1d1.js";
