@@ -1,6 +1,6 @@
-const CACHE = 'hansard-' + "6ff5dc591b99";
-const FILES = ["/","/icon.svg","/assets/common-ClLH5_Jc.js","/assets/common-DfFSnLuO.js","/assets/files--mLZiAeS.js","/assets/index-Bhu28j5y.js","/assets/opening-D7OT7oJt.css","/assets/worker-BNbt40C4.js"];
-const WORDS = {"de":["/assets/words-de-Cuqk54Dl.js"],"en":["/assets/words-en-CWdf96rU.js"]};
+const CACHE = 'hansard-' + "9350e776cc9b";
+const FILES = ["/","/icon.svg","/assets/common-Be3-1kM2.js","/assets/common-CuPvvSku.js","/assets/files-NDscvO5u.js","/assets/index-Co4wPzGT.js","/assets/opening-D7OT7oJt.css","/assets/worker-BNbt40C4.js"];
+const WORDS = {"de":["/assets/words-de-O3OsCpfR.js"],"en":["/assets/words-en-CWdf96rU.js"]};
 const PRECACHED = [...FILES, ...(WORDS[location.search.slice(1)] ?? Object.values(WORDS).flat())];
 const TIMEOUT_MS = 4000;
 const ANY = { ignoreVary: true };

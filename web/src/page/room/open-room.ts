@@ -45,10 +45,10 @@ export class OpenRoom implements Watcher {
   private reading: Promise<void> | undefined;
   private cacheTimer: ReturnType<typeof setTimeout> | undefined;
   private generation = 0;
+  /** The generation of the shown history. While another loads, extending it could mark that one as complete. */
+  private loaded = 0;
   private marked = 0;
-  /**
-   * The "unread from here" mark at the time of entering the room. A mark that is set during the visit is not cleared.
-   */
+  /** The "unread from here" mark on entering the room. A mark that is set during the visit is not cleared. */
   private markOnEntry = 0;
   /** The room's single read mark skips over replies. Replies after this seq stay new until their thread is viewed. */
   private repliesAbove = 0;
@@ -201,6 +201,7 @@ export class OpenRoom implements Watcher {
       if (newer) this.timeline.addPage(newer);
       if (this.root) await this.findUnreadReplies();
       if (generation !== this.generation) return;
+      this.loaded = generation;
       this.loading.value = 'ready';
       this.reloads.value++;
       this.draw();
@@ -244,7 +245,7 @@ export class OpenRoom implements Watcher {
   }
 
   older(): Promise<void> | undefined {
-    if (this.hasOldest || this.loading.peek() !== 'ready') return undefined;
+    if (this.hasOldest || this.loaded !== this.generation) return undefined;
     return this.more(async () => {
       const part = { beforeSeq: String(this.timeline.from), pageSize: PAGE };
       const near = this.root ? undefined : await this.read({ ...part, maxStaleness: MAX_STALENESS });
@@ -256,7 +257,7 @@ export class OpenRoom implements Watcher {
   }
 
   newer(): Promise<void> | undefined {
-    if (this.reached.peek() || this.loading.peek() !== 'ready') return undefined;
+    if (this.reached.peek() || this.loaded !== this.generation) return undefined;
     return this.more(async () => {
       const page = await this.read({ afterSeq: String(this.timeline.to), pageSize: PAGE });
       return () => {

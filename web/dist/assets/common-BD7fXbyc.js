@@ -1,1 +1,0 @@
-import{Fn as e}from"./common-ClLH5_Jc.js";var t=t=>e(t).replace(/(^|[ -])\p{Ll}/gu,e=>e.toUpperCase());export{t};

@@ -1,1 +1,0 @@
-export{n as signInByPasskey}from"./common-DrncP1d1.js";
