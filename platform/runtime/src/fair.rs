@@ -109,6 +109,21 @@ impl<K: Clone + Eq + Hash, T> FairQueue<K, T> {
         Some(item)
     }
 
+    /// Like [`Self::pop`], but passes over the holders that `may_go` rejects. They keep their items, and wait for their
+    /// next turn. Items in the first batch are never passed over.
+    pub fn pop_where(&mut self, may_go: impl Fn(&K) -> bool) -> Option<T> {
+        if self.shared.items.is_empty() {
+            let skipped = self.turns.iter().position(may_go)?;
+            self.turns.rotate_left(skipped);
+        }
+        self.pop()
+    }
+
+    /// Whether the holder waits for a turn. Items in the first batch do not count.
+    pub fn is_waiting(&self, holder: &K) -> bool {
+        !self.turns.is_empty() && self.lanes.contains_key(holder)
+    }
+
     /// Returns the weight of the item that [`Self::pop`] would return.
     pub fn next_weight(&self) -> Option<usize> {
         let next = self.shared.items.front().or_else(|| self.lanes.get(self.turns.front()?)?.items.front());

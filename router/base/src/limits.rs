@@ -124,6 +124,11 @@ pub const LINK_CALLS: usize = 65_536;
 pub const WINDOW_CALLS: usize = 7_168;
 /// [`WINDOW_CALLS`] per shard: seven eighths of the number at which the node refuses more.
 pub const WINDOW_CALLS_PER_SHARD: usize = 3_584;
+/// Calls in flight per shard that any users may have. Further calls count towards [`WINDOW_CALLS_PER_PERSON`].
+pub const WINDOW_CALLS_SHARED: usize = MAX_SENDS / 2;
+/// The further calls in flight per shard and user. A shard serves calls in order, so other users' sends wait behind at
+/// most as many of one user's calls as a single session may have.
+pub const WINDOW_CALLS_PER_PERSON: usize = MAX_SENDS - WINDOW_CALLS_SHARED;
 /// The range of the limit on reads in flight per node. The minimum applies while the node or the router is busy. The
 /// maximum allows 10,000 reads a second at a round-trip time of 200 ms.
 pub const WINDOW_READS: (usize, usize) = (32, 2_048);

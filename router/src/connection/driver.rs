@@ -177,7 +177,7 @@ impl Driver {
             self.session.reset_idle_timer(now);
             return Ok(Next::Wait);
         }
-        self.performer.paused = None;
+        self.performer.paused.take_if(|until| *until <= now);
         for _ in 0..FRAMES_AT_ONCE {
             let Poll::Ready(frame) = transport.poll_frame(cx) else { return Ok(Next::Wait) };
             let frame = frame.ok_or(Disconnected)?;

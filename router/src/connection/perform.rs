@@ -92,7 +92,8 @@ pub(super) struct Performer {
     principal: Option<Arc<Principal>>,
     /// The user's rate limiter, shared by all their sessions.
     pace: Option<Arc<Mutex<Pace>>>,
-    /// Reading from the client is paused until this time, because the user has exceeded their write rate.
+    /// Reading from the client is paused until this time, because the user has exceeded their write rate or filled a
+    /// queue.
     pub(super) paused: Option<Instant>,
     /// Indexed by [`ReadKind`].
     read_turns: [ReadTurn; 2],
@@ -336,7 +337,7 @@ impl Performer {
     fn propose(&mut self, proposal: Proposal, spelling: Spelling) {
         let (Some(who), Some(pace)) = (&self.principal, &self.pace) else { return };
         if let Some(wait) = self.connection.edge.paced(who, pace, &proposal.action) {
-            self.paused = Some(Instant::now() + wait);
+            self.paused = self.paused.max(Some(Instant::now() + wait));
         }
         let (tag, started) = (Tag { request: proposal.request, room: proposal.room, spelling }, Instant::now());
         let span = tracing::debug_span!("propose");
@@ -361,6 +362,10 @@ impl Performer {
     /// Retries a proposal whose first attempt failed, or reports why it cannot be retried.
     fn retry(&mut self, tag: Tag, proposal: Proposal, first: FailedAttempt, span: tracing::Span) {
         let Some(who) = self.principal.clone() else { return };
+        if first.is_overloaded() {
+            // A client that ignores the retry delay would otherwise keep the router busy with refusing it.
+            self.paused = self.paused.max(Some(Instant::now() + status::DEFAULT_RETRY));
+        }
         let (edge, mark) = (self.connection.edge.clone(), is_read_mark(&proposal));
         let work =
             async move { Done::Committed(tag, (mark, edge.upstream.propose(&who, proposal, Some(first)).await)) };

@@ -216,6 +216,21 @@ async fn refusal_after_unanswered_attempt_is_unknown_outcome() {
     assert_eq!(alice.refusal().await, "OUTCOME_UNKNOWN");
 }
 
+// Promise clients-are-isolated.
+#[tokio::test(flavor = "multi_thread")]
+async fn overloaded_session_is_not_read_before_the_retry_delay() {
+    let stage = Stage::new().await;
+    let mut alice = stage.client(Carrier::Grpc, "alice").await;
+    let room = alice.room("r").await;
+    stage.node.overloaded.store(1, std::sync::atomic::Ordering::SeqCst);
+    let started = std::time::Instant::now();
+    alice.send(&room, "refused").await;
+    assert_eq!(alice.refusal().await, "OVERLOADED");
+    alice.send(&room, "too early").await;
+    assert_eq!(alice.ack().await.seq, 2);
+    assert!(started.elapsed() >= status::DEFAULT_RETRY);
+}
+
 #[tokio::test(flavor = "multi_thread")]
 async fn typing_presence_and_read_marks_reach_others() {
     let stage = Stage::new().await;

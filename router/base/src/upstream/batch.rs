@@ -23,19 +23,12 @@ pub(super) enum Item<'a> {
     Control(&'a LinkRequest),
 }
 
-impl Item<'_> {
-    /// Returns the user on whose behalf a call is made, or the system user for any other item.
-    pub(super) fn person(&self) -> PersonId {
-        match self {
-            Item::Propose(call) => call.person,
-            Item::Call(call) => {
-                let person = call.principal.as_ref().and_then(|who| PersonId::from_slice(&who.person).ok());
-                person.unwrap_or(PersonId::SYSTEM)
-            }
-            _ => PersonId::SYSTEM,
-        }
-    }
+/// Returns the user on whose behalf a call is made, or the system user for the router's own calls.
+pub(super) fn person_of(call: &NodeCall) -> PersonId {
+    call.principal.as_ref().and_then(|who| PersonId::from_slice(&who.person).ok()).unwrap_or(PersonId::SYSTEM)
+}
 
+impl Item<'_> {
     /// Encodes the item as a fragment of a `LinkRequest`.
     pub(super) fn encode(self, out: &mut BytesMut) {
         let request = match self {

@@ -64,6 +64,13 @@ pub struct FailedAttempt {
     error: AttemptError,
 }
 
+impl FailedAttempt {
+    /// Whether the proposal was refused because a queue is full.
+    pub fn is_overloaded(&self) -> bool {
+        matches!(&self.error, AttemptError::Refused(status) if status::has_reason(status, reason::OVERLOADED))
+    }
+}
+
 impl Upstream {
     /// Makes a call to the leader of the target's shard.
     ///

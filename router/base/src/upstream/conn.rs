@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use bytes::{Bytes, BytesMut};
 use futures_util::Stream;
-use hansard_domain::{Refusal, ShardId};
+use hansard_domain::{PersonId, Refusal, ShardId};
 use hansard_proto::cluster::v1::node_call::Call;
 use hansard_proto::cluster::v1::node_reply::Outcome;
 use hansard_proto::cluster::v1::{self as wire, LinkHello, LinkRequest, NodeCall, NodeReply};
@@ -19,7 +19,7 @@ use tokio::sync::{Notify, oneshot};
 use tokio::time::Instant;
 use tonic::Code;
 
-use super::batch::{Batches, Item};
+use super::batch::{self, Batches, Item};
 use super::caller::{Caller, ResponseBatch};
 use super::marks::{self, Marks};
 use super::near::RoundTrip;
@@ -84,8 +84,9 @@ impl Conn {
             return Ok(Outcome::Status(status::new(Code::Unimplemented, reason::METHOD_UNKNOWN, text)));
         }
         let (caller, receiver) = oneshot::channel();
-        let waiting = Waiting { shard, deadline, caller: Caller::Call(caller), lane: None };
-        let id = self.put(Class::of(&call), waiting, |id| Item::Call(Box::new(NodeCall { id, ..call })))?;
+        let waiting = Waiting { shard, deadline, caller: Caller::Call(caller), place: None };
+        let (class, person) = (Class::of(&call), batch::person_of(&call));
+        let id = self.put(class, person, waiting, |id| Item::Call(Box::new(NodeCall { id, ..call })))?;
         self.kick();
         let forget = ForgetOnDrop { conn: self, id };
         let (response, reported) = receiver.await.unwrap_or((Err(Lost::Unknown), Marks::default()));
@@ -113,27 +114,33 @@ impl Conn {
     /// Queues a proposal, whose response goes to `caller`. It is sent after the next [`Conn::kick`]. Returns the call's
     /// id.
     pub(super) fn propose(&self, call: ProposeCall<'_>, deadline: Instant, caller: Caller) -> Result<u64, Lost> {
-        let waiting = Waiting { shard: call.shard, deadline, caller, lane: None };
-        self.put(Class::General, waiting, |id| Item::Propose(ProposeCall { id, ..call }))
+        let waiting = Waiting { shard: call.shard, deadline, caller, place: None };
+        self.put(Class::General, call.person, waiting, |id| Item::Propose(ProposeCall { id, ..call }))
     }
 
-    fn put<'a>(&self, class: Class, mut waiting: Waiting, item: impl FnOnce(u64) -> Item<'a>) -> Result<u64, Lost> {
+    fn put<'a>(
+        &self,
+        class: Class,
+        person: PersonId,
+        mut waiting: Waiting,
+        item: impl FnOnce(u64) -> Item<'a>,
+    ) -> Result<u64, Lost> {
         let mut state = self.outgoing.lock();
         if state.closed {
             return Err(Lost::Down);
         }
         let lane = state.window.lane(waiting.shard, class);
-        if !state.window.enter(lane) {
-            let (id, refused) = state.hold(lane, waiting, item)?;
+        let Some(place) = state.window.enter(lane, person) else {
+            let (id, refused) = state.hold(lane, person, waiting, item)?;
             drop(state);
             if class == Class::Read {
                 self.read_held.notify_one();
             }
             return if fail_evicted(refused, Lost::Full, id) { Err(Lost::Full) } else { Ok(id) };
-        }
-        waiting.lane = Some(lane);
+        };
+        waiting.place = Some(place);
         let Some(id) = state.waiting.add(waiting) else {
-            state.window.done(lane);
+            state.window.done(place);
             return Err(Lost::Full);
         };
         if !state.batches.put(item(id)) {
@@ -185,8 +192,8 @@ impl Conn {
             if let Some(outcome) = outcome
                 && let Some(waiting) = state.remove(id)
             {
-                if let Some(lane) = waiting.lane.filter(|_| !matches!(outcome, Outcome::Status(_))) {
-                    state.window.record_progress(lane);
+                if let Some(place) = waiting.place.filter(|_| !matches!(outcome, Outcome::Status(_))) {
+                    state.window.record_progress(place.lane);
                 }
                 let provisional =
                     provisional || matches!(&outcome, Outcome::Proposed(proposed) if proposed.provisional);
@@ -214,7 +221,7 @@ impl Conn {
         let (lost, writer) = {
             let mut state = self.outgoing.lock();
             let lost = state.waiting.extract(which);
-            lost.iter().filter_map(|call| call.lane).for_each(|lane| state.window.done(lane));
+            lost.iter().filter_map(|call| call.place).for_each(|place| state.window.done(place));
             (lost, state.release_held())
         };
         wake(writer);
@@ -228,8 +235,8 @@ impl Conn {
     pub fn forget(&self, id: u64) {
         let writer = {
             let mut state = self.outgoing.lock();
-            let lane = state.waiting.get_mut(id).and_then(|call| call.lane);
-            if lane.is_some_and(|lane| state.window.class(lane) == Class::Read) {
+            let place = state.waiting.get_mut(id).and_then(|call| call.place);
+            if place.is_some_and(|place| state.window.class(place.lane) == Class::Read) {
                 return;
             }
             state.remove(id);
@@ -278,8 +285,8 @@ impl State {
     /// Removes a call, and frees its place in the window.
     fn remove(&mut self, id: u64) -> Option<Waiting> {
         let waiting = self.waiting.remove(id)?;
-        if let Some(lane) = waiting.lane {
-            self.window.done(lane);
+        if let Some(place) = waiting.place {
+            self.window.done(place);
         }
         Some(waiting)
     }
@@ -288,12 +295,12 @@ impl State {
     fn hold<'a>(
         &mut self,
         lane: usize,
+        person: PersonId,
         waiting: Waiting,
         item: impl FnOnce(u64) -> Item<'a>,
     ) -> Result<(u64, Vec<(u64, Waiting)>), Lost> {
         let id = self.waiting.add(waiting).ok_or(Lost::Full)?;
         let item = item(id);
-        let person = item.person();
         let call = if let Item::Call(call) = item {
             HeldCall::Other(call)
         } else {
@@ -308,15 +315,15 @@ impl State {
     /// Queues held calls for sending while the window has room. Returns the writer's waker if any were queued.
     fn release_held(&mut self) -> Option<Waker> {
         let mut any = false;
-        while let Some((lane, held)) = self.window.next() {
+        while let Some((place, held)) = self.window.next() {
             let now = Instant::now();
             // Skip a call whose caller has stopped waiting, or that is about to expire.
             let Some(waiting) = self.waiting.get_mut(held.id).filter(|call| now + HELD_MIN_TIME_LEFT <= call.deadline)
             else {
-                self.window.done(lane);
+                self.window.done(place);
                 continue;
             };
-            waiting.lane = Some(lane);
+            waiting.place = Some(place);
             let encoded = match held.call {
                 HeldCall::Proposal(encoded) => encoded,
                 HeldCall::Other(mut call) => {
@@ -451,10 +458,13 @@ mod tests {
         let mut written_calls = || Some(LinkRequest::decode(writer.next().now_or_never()??).unwrap().calls.len());
         let call = || {
             let caller = Caller::Call(oneshot::channel().0);
-            let waiting = Waiting { shard: ShardId::META, deadline: Instant::now(), caller, lane: None };
+            let waiting = Waiting { shard: ShardId::META, deadline: Instant::now(), caller, place: None };
             assert!(
-                conn.put(Class::General, waiting, |id| Item::Call(Box::new(NodeCall { id, ..NodeCall::default() })))
-                    .is_ok()
+                conn.put(Class::General, PersonId::SYSTEM, waiting, |id| Item::Call(Box::new(NodeCall {
+                    id,
+                    ..NodeCall::default()
+                })))
+                .is_ok()
             );
         };
         assert_eq!([written_calls(), written_calls()], [Some(0), None], "only the hello");

@@ -4,6 +4,7 @@ use hansard_domain::ShardId;
 use tokio::time::Instant;
 
 use super::caller::Caller;
+use super::window::Place;
 use crate::limits::LINK_CALLS;
 
 /// The number of low bits of a call's id that index its slot. The high bits count how often the slot has been used.
@@ -15,8 +16,8 @@ pub(super) struct Waiting {
     pub(super) shard: ShardId,
     pub(super) deadline: Instant,
     pub(super) caller: Caller,
-    /// The window lane in which the call is in flight, or `None` while it is held back.
-    pub(super) lane: Option<usize>,
+    /// The call's place in the window, or `None` while it is held back.
+    pub(super) place: Option<Place>,
 }
 
 /// The pending calls of one link, at most [`LINK_CALLS`]. A call's id gives its slot, so no search is needed.
@@ -96,7 +97,7 @@ mod tests {
 
     fn waiting(shard: u8) -> Waiting {
         let shard = ShardId::from_bytes([shard; 16]);
-        Waiting { shard, deadline: Instant::now(), caller: Caller::Call(oneshot::channel().0), lane: None }
+        Waiting { shard, deadline: Instant::now(), caller: Caller::Call(oneshot::channel().0), place: None }
     }
 
     #[test]

@@ -3,6 +3,9 @@
 //!
 //! Each [`Class`] of calls has its own bounds and queues, so a proposal never waits for a read (ADR 60).
 
+use std::collections::HashMap;
+use std::collections::hash_map::Entry;
+
 use bytes::BytesMut;
 use hansard_domain::{PersonId, ShardId};
 use hansard_proto::cluster::v1::NodeCall;
@@ -13,8 +16,8 @@ use tokio::time::Instant;
 
 use super::read_limit::ReadLimit;
 use crate::limits::{
-    BACKLOG_READERS, HELD_BYTES, HELD_MIN_BYTES, SHARD_STALLED_AFTER, WINDOW_CALLS, WINDOW_CALLS_PER_SHARD,
-    WINDOW_LOOKUPS_PER_SHARD, WINDOW_READS_PER_SHARD,
+    BACKLOG_READERS, HELD_BYTES, HELD_MIN_BYTES, SHARD_STALLED_AFTER, WINDOW_CALLS, WINDOW_CALLS_PER_PERSON,
+    WINDOW_CALLS_PER_SHARD, WINDOW_CALLS_SHARED, WINDOW_LOOKUPS_PER_SHARD, WINDOW_READS_PER_SHARD,
 };
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -56,9 +59,30 @@ struct Lane {
     shard: ShardId,
     class: Class,
     in_flight: usize,
-    held: FairQueue<PersonId, QueuedCall>,
+    /// Each user's calls in flight beyond [`WINDOW_CALLS_SHARED`].
+    shares: HashMap<PersonId, usize>,
+    held: FairQueue<PersonId, (PersonId, QueuedCall)>,
     /// When the shard last served a read, or was sent one while it had none. `None` for other classes.
     progress_at: Option<Instant>,
+}
+
+impl Lane {
+    /// Whether the next call counts towards its user's share. The router's own calls serve all users.
+    fn counts_share_of(&self, person: PersonId) -> bool {
+        self.in_flight >= WINDOW_CALLS_SHARED && self.class == Class::General && person != PersonId::SYSTEM
+    }
+}
+
+fn has_share_left(shares: &HashMap<PersonId, usize>, person: &PersonId) -> bool {
+    shares.get(person).is_none_or(|calls| *calls < WINDOW_CALLS_PER_PERSON)
+}
+
+/// The place of a call that is in flight.
+#[derive(Debug, Clone, Copy)]
+pub(super) struct Place {
+    pub(super) lane: usize,
+    /// The user towards whose share the call counts.
+    share_of: Option<PersonId>,
 }
 
 #[derive(Debug)]
@@ -80,7 +104,7 @@ impl Window {
     pub(super) fn lane(&mut self, shard: ShardId, class: Class) -> usize {
         self.lanes.iter().position(|lane| lane.class == class && lane.shard == shard).unwrap_or_else(|| {
             let held = FairQueue::new(HELD_BYTES, 0);
-            self.lanes.push(Lane { shard, class, in_flight: 0, held, progress_at: None });
+            self.lanes.push(Lane { shard, class, in_flight: 0, shares: HashMap::new(), held, progress_at: None });
             self.lanes.len() - 1
         })
     }
@@ -89,14 +113,14 @@ impl Window {
         self.lanes[lane].class
     }
 
-    /// Returns whether a call may be sent immediately, and if so counts it as in flight.
-    pub(super) fn enter(&mut self, lane: usize) -> bool {
-        // A lane holds calls only while it or the window is full, because `next` runs whenever a call completes.
-        let can_send = self.lanes[lane].held.is_empty() && self.has_capacity(lane);
-        if can_send {
-            self.count_in_flight(lane);
-        }
-        can_send
+    /// Counts a call as in flight, if it may be sent immediately.
+    pub(super) fn enter(&mut self, lane: usize, person: PersonId) -> Option<Place> {
+        // This overtakes no call that could be sent, because `next` runs whenever a call completes.
+        let entered = &self.lanes[lane];
+        let can_send = !entered.held.is_waiting(&person)
+            && (!entered.counts_share_of(person) || has_share_left(&entered.shares, &person))
+            && self.has_capacity(lane);
+        can_send.then(|| self.count_in_flight(lane, person))
     }
 
     /// Queues a call. Returns the calls that were evicted for lack of space, which may include this call.
@@ -105,13 +129,21 @@ impl Window {
             HeldCall::Proposal(encoded) => encoded.len(),
             HeldCall::Other(call) => call.encoded_len(),
         };
-        let evicted = self.lanes[lane].held.push(person, bytes.max(HELD_MIN_BYTES), held);
+        let evicted = self.lanes[lane].held.push(person, bytes.max(HELD_MIN_BYTES), (person, held));
         self.held = self.held + 1 - evicted.len();
-        evicted
+        evicted.into_iter().map(|(_, held)| held).collect()
     }
 
     /// Counts a call as no longer in flight.
-    pub(super) fn done(&mut self, lane: usize) {
+    pub(super) fn done(&mut self, Place { lane, share_of }: Place) {
+        if let Some(person) = share_of
+            && let Entry::Occupied(mut calls) = self.lanes[lane].shares.entry(person)
+        {
+            *calls.get_mut() -= 1;
+            if *calls.get() == 0 {
+                calls.remove();
+            }
+        }
         self.lanes[lane].in_flight -= 1;
         self.in_flight[self.class(lane) as usize] -= 1;
     }
@@ -123,19 +155,25 @@ impl Window {
         }
     }
 
-    /// Dequeues the next call that may be sent, with its lane, and counts it as in flight.
-    pub(super) fn next(&mut self) -> Option<(usize, QueuedCall)> {
+    /// Dequeues the next call that may be sent, and counts it as in flight.
+    pub(super) fn next(&mut self) -> Option<(Place, QueuedCall)> {
         if self.held == 0 {
             return None;
         }
-        let lanes = self.lanes.len();
-        let mut turns = (0..lanes).map(|step| (self.turn + step) % lanes);
-        let lane = turns.find(|lane| !self.lanes[*lane].held.is_empty() && self.has_capacity(*lane))?;
-        let held = self.lanes[lane].held.pop()?;
+        let (lanes, first) = (self.lanes.len(), self.turn);
+        let mut turns = (0..lanes).map(|step| (first + step) % lanes);
+        let (lane, (person, held)) = turns.find_map(|lane| Some((lane, self.pop(lane)?)))?;
         self.turn = lane + 1;
         self.held -= 1;
-        self.count_in_flight(lane);
-        Some((lane, held))
+        Some((self.count_in_flight(lane, person), held))
+    }
+
+    fn pop(&mut self, lane: usize) -> Option<(PersonId, QueuedCall)> {
+        if self.lanes[lane].held.is_empty() || !self.has_capacity(lane) {
+            return None;
+        }
+        let Lane { in_flight, shares, held, .. } = &mut self.lanes[lane];
+        held.pop_where(|person| *in_flight < WINDOW_CALLS_SHARED || has_share_left(shares, person))
     }
 
     pub(super) fn reads_in_flight(&self) -> usize {
@@ -162,12 +200,17 @@ impl Window {
         }
     }
 
-    fn count_in_flight(&mut self, lane: usize) {
+    fn count_in_flight(&mut self, lane: usize, person: PersonId) -> Place {
+        let share_of = self.lanes[lane].counts_share_of(person).then_some(person);
+        if share_of.is_some() {
+            *self.lanes[lane].shares.entry(person).or_default() += 1;
+        }
         if self.lanes[lane].in_flight == 0 {
             self.record_progress(lane);
         }
         self.lanes[lane].in_flight += 1;
         self.in_flight[self.class(lane) as usize] += 1;
+        Place { lane, share_of }
     }
 }
 
@@ -187,20 +230,39 @@ mod tests {
     fn flooding_user_does_not_starve_other_users_or_shards() {
         let mut window = Window::default();
         let [one, two] = [1, 2].map(|shard| window.lane(ShardId::from_bytes([shard; 16]), Class::General));
-        for _ in 0..WINDOW_CALLS_PER_SHARD {
-            assert!(window.enter(one));
-        }
+        let mut places: Vec<_> =
+            (0..WINDOW_CALLS_PER_SHARD).map(|_| window.enter(one, PersonId::SYSTEM).unwrap()).collect();
         for id in 0..100 {
-            assert!(!window.enter(one) && window.hold(one, FLOODER, held(id)).is_empty());
+            assert!(window.enter(one, FLOODER).is_none() && window.hold(one, FLOODER, held(id)).is_empty());
         }
         assert!(window.next().is_none(), "the shard's window is full");
         assert!(window.hold(one, OTHER, held(100)).is_empty() && window.hold(two, OTHER, held(200)).is_empty());
-        assert!(window.next().is_some_and(|(lane, held)| lane == two && held.id == 200));
+        assert!(window.next().is_some_and(|(place, held)| place.lane == two && held.id == 200));
         let mut next = || {
-            window.done(one);
+            window.done(places.pop().unwrap());
             window.next().map(|(_, held)| held.id)
         };
         assert_eq!([next(), next(), next()], [Some(0), Some(100), Some(1)]);
+    }
+
+    // Promise clients-are-isolated.
+    #[test]
+    fn other_users_wait_behind_at_most_one_session_of_a_flood() {
+        let mut window = Window::default();
+        let lane = window.lane(ShardId::from_bytes([1; 16]), Class::General);
+        let mut places: Vec<_> = std::iter::from_fn(|| window.enter(lane, FLOODER)).collect();
+        assert_eq!(places.len(), crate::limits::MAX_SENDS);
+        assert!((0..2).all(|id| window.hold(lane, FLOODER, held(id)).is_empty()));
+        let other = window.enter(lane, OTHER).expect("another user does not wait in the router");
+        window.done(other);
+        assert!(window.next().is_none(), "another user's place does not go to the flood");
+
+        window.done(places.pop().unwrap());
+        assert!(window.enter(lane, FLOODER).is_none(), "a user's calls keep their order");
+        let (place, first) = window.next().unwrap();
+        assert!(first.id == 0 && window.next().is_none());
+        places.into_iter().chain([place]).for_each(|place| window.done(place));
+        assert!(window.lanes[lane].shares.is_empty() && window.next().is_some_and(|(_, held)| held.id == 1));
     }
 
     #[test]

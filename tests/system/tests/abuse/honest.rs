@@ -1,15 +1,21 @@
 //! Two well-behaved users: one sends messages continuously, and the other receives them all.
 
 use std::{
+    future::poll_fn,
+    pin::pin,
     sync::{
-        Arc, Mutex,
+        Arc, LazyLock, Mutex,
         atomic::{AtomicBool, Ordering},
     },
     time::{Duration, Instant},
 };
 
 use hansard_proto::v1::{Ping, Role, Visibility, connect_request::Frame as Up};
-use tokio::{sync::Notify, task::JoinHandle};
+use tokio::{
+    runtime::{Builder, Runtime},
+    sync::Notify,
+    task::JoinHandle,
+};
 
 use crate::harness::{Cluster, Over, Person, TEST_TIMEOUT};
 
@@ -40,7 +46,20 @@ pub(crate) struct Window {
 
 impl Honest {
     /// Connects Alice and Bob to the router under attack, and starts their conversation in a private room.
+    ///
+    /// Their tasks run on a thread of their own, so that the latencies do not include the abusive clients' work.
     pub(crate) async fn start(cluster: &Cluster) -> Honest {
+        static RUNTIME: LazyLock<Runtime> =
+            LazyLock::new(|| Builder::new_multi_thread().worker_threads(1).enable_all().build().unwrap());
+        let mut connect = pin!(Self::connect(cluster));
+        poll_fn(|context| {
+            let _entered = RUNTIME.enter();
+            connect.as_mut().poll(context)
+        })
+        .await
+    }
+
+    async fn connect(cluster: &Cluster) -> Honest {
         let mut alice = Person::connect(cluster, Over::Grpc, 0, "alice").await;
         let mut listener = Person::connect(cluster, Over::WebSocketJson, 0, "bob").await;
         let room = alice.create_room("honest", Visibility::Private).await.id;
