@@ -51,7 +51,7 @@ impl Client {
     where
         R: AsyncRead + AsyncSeek + Unpin + Send,
     {
-        self.upload_with(None, name, file).await
+        self.upload_with(None, name, file, |_| {}).await
     }
 
     /// Uploads a file for the room with this id. It must then be sent within a day.
@@ -61,10 +61,38 @@ impl Client {
     where
         R: AsyncRead + AsyncSeek + Unpin + Send,
     {
-        self.upload_with(Some(room), name, file).await
+        self.upload_with(Some(room), name, file, |_| {}).await
     }
 
-    async fn upload_with<R>(&self, room: Option<&str>, name: &str, file: &mut R) -> Result<Attachment, ClientError>
+    /// Like [`Client::upload_to`], and passes the upload's reference to `begun` before any content is sent. With it, a
+    /// program that was killed can [cancel](Client::cancel_upload) what it left behind.
+    pub async fn upload_tracked<R>(
+        &self,
+        room: &str,
+        name: &str,
+        file: &mut R,
+        begun: impl FnOnce(&str) + Send,
+    ) -> Result<Attachment, ClientError>
+    where
+        R: AsyncRead + AsyncSeek + Unpin + Send,
+    {
+        self.upload_with(Some(room), name, file, begun).await
+    }
+
+    /// Deletes an upload that is not attached to a message, so that it no longer counts towards the user's limit.
+    pub async fn cancel_upload(&self, reference: &str) -> Result<(), ClientError> {
+        let url = format!("{PATH}/{}", percent_encode(reference));
+        let cancel = |request: Builder| request.method("DELETE").uri(&url);
+        Transfer::new(self).request_with_retry(cancel, Bytes::new()).await.map(drop)
+    }
+
+    async fn upload_with<R>(
+        &self,
+        room: Option<&str>,
+        name: &str,
+        file: &mut R,
+        begun: impl FnOnce(&str) + Send,
+    ) -> Result<Attachment, ClientError>
     where
         R: AsyncRead + AsyncSeek + Unpin + Send,
     {
@@ -77,6 +105,8 @@ impl Client {
         };
         let created = transfer.request_with_retry(begin, Bytes::new()).await?;
         let url = text(&created, "location")?;
+        let reference = url.rsplit('/').next().unwrap_or_default();
+        begun(reference);
         let (mut offset, mut chunk) = (0, Vec::new());
         while offset < bytes {
             file.seek(SeekFrom::Start(offset)).await.map_err(io_error)?;
@@ -106,7 +136,7 @@ impl Client {
             }
             offset = new_offset;
         }
-        Ok(Attachment(url.rsplit('/').next().unwrap_or_default().to_owned()))
+        Ok(Attachment(reference.to_owned()))
     }
 
     /// Downloads a message's file to `into`, and returns the number of bytes written. If the connection breaks, the

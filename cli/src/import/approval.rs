@@ -7,6 +7,7 @@ use hansard_importer::approval::{self, Requested};
 
 use super::args::ExportArgs;
 use super::check::missing_files_warning;
+use super::report;
 use crate::connect::{ConnectArgs, RetryArgs};
 use crate::lookup::people::NameCache;
 use crate::output::{Output, render};
@@ -14,12 +15,16 @@ use crate::output::{Output, render};
 pub(super) async fn request(options: &ConnectArgs, args: &ExportArgs, retry: &RetryArgs) -> Result<()> {
     let input = args.input()?;
     let client = options.connect().await?;
-    let Requested { import, review, source, missing_files } =
+    let Requested { import, review, source, missing_files, left_out, unusable_records, access_changes } =
         approval::request(&client, &input, retry.request_id).await?;
     show(&client, options.output, std::slice::from_ref(&import)).await?;
     review.match_lines().iter().for_each(|line| eprintln!("{line}"));
-    if let Some(warning) = missing_files_warning(source, missing_files, args) {
-        eprintln!("warning: {warning}");
+    report::unusable_lines(&unusable_records).iter().for_each(|line| eprintln!("{line}"));
+    let wider = access_changes.iter().filter(|it| it.is_wider).map(|it| format!("{} {}", it.name, it.description));
+    for warning in
+        wider.chain(report::loss_warnings(&left_out)).chain(missing_files_warning(source, missing_files, args))
+    {
+        eprintln!("warning: {}", render::printable(&warning));
     }
     if import.state() == ImportState::Requested {
         eprintln!("Not approved yet. A second operator must run: hansard operator approve {}", import.number);

@@ -27,17 +27,19 @@ pub(crate) struct ImportArgs {
 pub(super) enum ImportCommand {
     /// Read an export, and report what an import would do. Changes nothing.
     ///
-    /// Reports the matched and unmatched users, what would be left out, what retention would erase at once, and how
-    /// long the import takes. Exits with status 1 if the export is damaged.
+    /// Reports the matched and unmatched users, changes of access, what would be left out or refused, what retention
+    /// would erase at once, and how long the import takes. Exits with status 1 if the export is damaged.
     Check(CheckArgs),
     /// Download the files that a Slack export links to.
     ///
     /// Do this before the import, because a message that was imported without its files does not get them later. Files
-    /// that the directory already has are skipped. Exits with status 1 if a file could not be downloaded.
+    /// that the directory already has are skipped, unless they differ from the size or type that the export states.
+    /// Exits with status 1 if a file could not be downloaded.
     Fetch(FetchArgs),
     /// Request the import of an export. Requires approval by a second operator.
     ///
-    /// The approval covers this file and this mapping of users to accounts, and lasts seven days.
+    /// The approval covers this file, this mapping of users to accounts and the omission of unusable records. It lasts
+    /// seven days.
     Request {
         #[command(flatten)]
         export: ExportArgs,
@@ -47,7 +49,8 @@ pub(super) enum ImportCommand {
     /// Run an approved import. `hansard import FILE` does the same.
     ///
     /// If it stops, run it again: it continues, and adds nothing twice. Exits with status 0 when the import has
-    /// finished, even if the report lists items that were left out, and with status 3 if it is not approved.
+    /// finished, even if the report lists items that were left out, and with status 3 if it is not approved or
+    /// a room's access must be corrected first.
     Run(RunArgs),
     /// List imports and their status.
     List,

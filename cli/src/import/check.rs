@@ -53,11 +53,20 @@ fn print_findings(findings: &Findings, args: &ExportArgs) -> Result<()> {
     if let Some(review) = &findings.review {
         report::print_rooms_without_members(&review.rooms_without_members)?;
     }
+    let rows = findings.access_changes.iter().map(|change| {
+        let access = if change.is_wider { "WIDER" } else { "narrower" };
+        vec![access.to_owned(), change.name.clone(), change.description.clone()]
+    });
+    report::print_section("Changes of access", &["access", "name", "change"], rows.collect())?;
+    let refusals = findings.expected_refusals.iter().flatten();
+    let rows = refusals.map(|it| vec![it.room.clone(), it.reason.to_owned(), it.description.clone()]);
+    report::print_section("Expected refusals", &["room", "reason", "explanation"], rows.collect())?;
     report::print_left_out(&findings.left_out)?;
+    report::print_unusable(&findings.unusable_records)?;
     let rows = findings.existing_names.iter().flatten().map(|name| vec![name.clone()]);
     report::print_section("Channels whose name is already in use", &["name"], rows.collect())?;
 
-    let mut notes = Vec::new();
+    let mut notes: Vec<String> = report::loss_warnings(&findings.left_out).collect();
     if findings.contents.public_channels > 0 {
         notes.push(
             "Every employee can join the public rooms and read their history. To import them as private rooms \

@@ -2,6 +2,7 @@
 
 use anyhow::Result;
 use hansard_domain::Refusal;
+use hansard_importer::Unusable;
 use hansard_importer::report::{LeftOut, Report};
 
 use crate::output::{Output, print, render};
@@ -31,10 +32,49 @@ pub(super) fn print_report(report: &Report, output: Output) -> Result<()> {
     }
     print_rooms_without_members(&report.rooms_without_members)?;
     print_left_out(&report.left_out)?;
+    print_unusable(&report.unusable_records)?;
     let rows = report.refused.iter().map(|(refused, count)| {
         vec![refused.room.clone(), refused.kind.to_owned(), count.to_string(), explain(&refused.reason)]
     });
-    print_section("Refused by the cluster", &["room", "what", "count", "reason"], rows.collect())
+    print_section("Refused by the cluster", &["room", "what", "count", "reason"], rows.collect())?;
+    let rows = report.blocked_rooms.iter().map(|blocked| vec![blocked.room.clone(), blocked.advice.clone()]);
+    print_section("Rooms that get no history until their access is corrected", &["room", "what to do"], rows.collect())
+}
+
+/// Describes the unusable records below a heading, if there are any.
+pub(super) fn unusable_lines(unusable: &Unusable) -> Vec<String> {
+    let mut lines = Vec::new();
+    for records in &unusable.0 {
+        lines.push(format!(" {} ({}):", records.reason, records.count));
+        lines.extend(records.places.iter().take(MAX_ROWS).map(|place| format!("   {place}")));
+        if records.count > MAX_ROWS as u64 {
+            let hidden = records.count - MAX_ROWS as u64;
+            lines.push(format!("   ... and {hidden} more; `hansard import check --output json` lists up to 1,000"));
+        }
+    }
+    if !lines.is_empty() {
+        lines.insert(0, "\nUnusable records, which are left out:".to_owned());
+    }
+    lines
+}
+
+pub(super) fn print_unusable(unusable: &Unusable) -> Result<()> {
+    unusable_lines(unusable).iter().try_for_each(|line| print::line(line))
+}
+
+/// Returns a warning for each reason for which messages may be lost.
+pub(super) fn loss_warnings(left_out: &[LeftOut]) -> impl Iterator<Item = String> {
+    left_out.iter().filter_map(|LeftOut { reason, count, examples, .. }| match *reason {
+        "unusable_records" => {
+            Some(format!("Unusable records: {count}. Approving this import also approves leaving them out."))
+        }
+        "unlisted_messages" => Some(format!(
+            "Messages that belong to no listed conversation: {count}, in {}. To import them, unpack the export, and \
+             give each directory the name of its conversation.",
+            examples.join(", ")
+        )),
+        _ => None,
+    })
 }
 
 pub(super) fn print_left_out(left_out: &[LeftOut]) -> Result<()> {
@@ -69,6 +109,8 @@ pub(super) fn print_section(heading: &str, columns: &[&str], rows: Vec<Vec<Strin
 fn explain(reason: &str) -> String {
     let explanation = match Refusal::ALL.iter().find(|refusal| refusal.reason() == reason) {
         Some(Refusal::KeptApart) => "an information barrier separates the users".to_owned(),
+        Some(Refusal::RoomExists) => "the conversation is private, but its room is public".to_owned(),
+        Some(Refusal::AlreadyMember) => "the room has members whom the export does not list".to_owned(),
         Some(Refusal::ContactNeeded) => "the policy requires an approved contact between the users".to_owned(),
         Some(refusal) => refusal.to_string().split(':').next().unwrap_or_default().to_owned(),
         None => return reason.to_owned(),

@@ -62,7 +62,7 @@ pub enum Problem {
     Encrypted,
     #[error("uses an unsupported compression method; unpack the archive, and name the directory")]
     Compression,
-    #[error("occurs twice in the export, so its content is ambiguous; make a new export")]
+    #[error("occurs twice in the export, with different contents; make a new export")]
     DuplicateName,
     #[error("the path {0} leads outside the export or has control characters; remove it, or make a new export")]
     UnsafePath(String),
@@ -83,6 +83,8 @@ pub enum Problem {
     NotUtf8,
     #[error("{0}; correct or remove this record, or make a new export")]
     Record(String),
+    #[error("only version 1 of the bulk export format is supported; make the export with `mmctl export create`")]
+    Version,
     #[error("the workspace name must be one line of 1 to 128 bytes; choose another")]
     Workspace,
 }

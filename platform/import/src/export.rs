@@ -1,5 +1,6 @@
 //! Opens an export, and recognises its format.
 
+use std::collections::{HashMap, HashSet};
 use std::ops::ControlFlow;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
@@ -8,9 +9,11 @@ use crate::compose::Composer;
 use crate::container::Container;
 use crate::error::{Error, Problem};
 use crate::files::{Download, Files};
-use crate::model::{Conversation, Message, Omitted, Source, User};
+use crate::limits::MAX_DEPARTURES;
+use crate::model::{Conversation, Message, Omitted, Restriction, Source, User};
+use crate::unusable::Unusable;
 use crate::users::Users;
-use crate::{mattermost, slack, text};
+use crate::{mattermost, omission, slack, text};
 
 /// How to read an export.
 #[derive(Clone, Debug, Default)]
@@ -29,6 +32,27 @@ pub(crate) struct Catalogue {
     pub(crate) conversations: Vec<Conversation>,
     pub(crate) users: Users,
     pub(crate) omitted: Omitted,
+    pub(crate) unusable: Unusable,
+    /// The conversations whose unusable records are listed. Slack's are found only when a conversation is read.
+    pub(crate) inspected: HashSet<usize>,
+    restrictions: Vec<Restriction>,
+    /// When each user last left each conversation, in microseconds UTC, by the ids of the conversation and the user.
+    departures: HashMap<(String, String), i64>,
+}
+
+impl Catalogue {
+    /// Reports that a public channel has been made private.
+    pub(crate) fn note_restriction(&mut self, restriction: Restriction) {
+        self.omitted.record(omission::PUBLIC_ACCESS, 1, Some(&restriction.name));
+        self.restrictions.push(restriction);
+    }
+
+    pub(crate) fn note_departure(&mut self, conversation: usize, user: String, time_us: i64) {
+        if self.departures.len() < MAX_DEPARTURES {
+            let last_us = self.departures.entry((self.conversations[conversation].id.clone(), user)).or_default();
+            *last_us = time_us.max(*last_us);
+        }
+    }
 }
 
 enum Reader {
@@ -46,24 +70,34 @@ pub struct Export {
 }
 
 impl Export {
-    /// Opens a ZIP archive, a directory, or a `.jsonl` file of Mattermost. It reads all of it once, for its SHA-256.
+    /// Opens a ZIP archive, a directory, or Mattermost's JSON lines. It reads all of it once, for its SHA-256.
     pub fn open(path: &Path, options: &Options) -> Result<Self, Error> {
         let workspace = options.workspace.clone().map(|name| text::id(Some(name), "workspace")).transpose();
         let workspace = workspace.map_err(|_| Error::at_path(path, Problem::Workspace))?;
-        let container = Arc::new(Container::open(path)?);
-        let mut catalogue = Catalogue::default();
-        let reader = if slack::is_export(&container) {
-            Reader::Slack(slack::Reader::open(&container, &mut catalogue)?)
-        } else if let Some(entry) = mattermost::main_file(&container) {
-            Reader::Mattermost(mattermost::Reader::open(&container, entry, &mut catalogue)?)
-        } else {
+        let mut container = Container::open(path)?;
+        let is_slack = slack::is_export(&container);
+        if !is_slack && mattermost::main_file(&container).is_none() {
             return Err(container.error(Problem::UnknownFormat));
+        }
+        // A directory's hash covers its paths as they are stored, so it precedes their decoding.
+        let sha256 = container.sha256()?;
+        let expected =
+            if is_slack { slack::expected_names(&container)? } else { mattermost::expected_names(&container)? };
+        if !expected.is_empty() {
+            container.decode_paths(&expected)?;
+        }
+        let mut catalogue = Catalogue::default();
+        let reader = if is_slack {
+            Reader::Slack(slack::Reader::open(&container, &mut catalogue)?)
+        } else {
+            Reader::Mattermost(mattermost::Reader::open(&container, &mut catalogue)?)
         };
         if let Some(workspace) = workspace {
             catalogue.workspace = workspace;
         }
-        let files = Files::new(Arc::clone(&container), options.files_dir.clone());
-        Ok(Self { sha256: container.sha256()?, container, files, catalogue, reader })
+        let container = Arc::new(container);
+        let files = Files::new(Arc::clone(&container), options.files_dir.clone(), slack::is_history);
+        Ok(Self { container, files, sha256, catalogue, reader })
     }
 
     pub fn source(&self) -> Source {
@@ -98,6 +132,22 @@ impl Export {
         &self.catalogue.omitted
     }
 
+    /// Returns the records that are left out. Those among a conversation's messages are included once it is read.
+    pub fn unusable(&self) -> &Unusable {
+        &self.catalogue.unusable
+    }
+
+    /// Returns the public channels that [`Self::conversations`] has as private ones.
+    pub fn restrictions(&self) -> &[Restriction] {
+        &self.catalogue.restrictions
+    }
+
+    /// Returns the notices that a user left a conversation or was removed: the ids of the conversation and the user,
+    /// and the time of the last notice in microseconds UTC. A conversation's are included once it is read.
+    pub fn departures(&self) -> impl Iterator<Item = (&str, &str, i64)> {
+        self.catalogue.departures.iter().map(|((conversation, user), time_us)| (&**conversation, &**user, *time_us))
+    }
+
     /// Calls `each` with the messages of a conversation, oldest first, until it breaks. A thread's first message comes
     /// before its replies. Repeating the call returns the same messages.
     ///
@@ -112,7 +162,7 @@ impl Export {
     ) -> Result<(), Error> {
         let mut composer = Composer { source: self.source(), files: &self.files, omitted, each };
         match &self.reader {
-            Reader::Slack(reader) => reader.read(&self.container, &mut self.catalogue.users, index, &mut composer),
+            Reader::Slack(reader) => reader.read(&self.container, &mut self.catalogue, index, &mut composer),
             Reader::Mattermost(reader) => reader.read(&self.container, index, &mut composer),
         }
     }
@@ -122,7 +172,8 @@ impl Export {
         Ok(self.files.clone())
     }
 
-    /// Calls `each` once for every file that Slack links to, unless the export or the files directory has it.
+    /// Calls `each` once for every file that Slack links to, unless the export or the files directory has a
+    /// correct copy.
     pub fn downloads(&mut self, each: &mut dyn FnMut(Download)) -> Result<(), Error> {
         match &self.reader {
             Reader::Slack(reader) => reader.downloads(&self.container, &mut self.catalogue.users, &self.files, each),

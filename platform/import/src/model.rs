@@ -32,6 +32,8 @@ pub struct User {
     pub is_bot: bool,
     pub is_guest: bool,
     pub is_deactivated: bool,
+    /// Whether the user administers the installation, and so can manage any channel of which they are a member.
+    pub is_admin: bool,
 }
 
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -73,6 +75,15 @@ pub struct Conversation {
     /// The creation time, in microseconds UTC.
     pub created_us: Option<i64>,
     pub is_archived: bool,
+}
+
+/// A public channel that is returned as a private one, because some users could not join it.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub struct Restriction {
+    /// The channel's name.
+    pub name: String,
+    /// The id of one such user. Absent if the export's list of users is incomplete.
+    pub outsider: Option<String>,
 }
 
 /// Identifies an item in its conversation, in every export. It starts with the message's time, so ids mostly ascend.

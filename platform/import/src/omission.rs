@@ -22,10 +22,10 @@ pub(crate) const EXCESS_REACTIONS: Reason =
 pub(crate) const EXTERNAL_FILES: Reason = Reason("external_files", "files in other services, which become links");
 pub(crate) const LINK_PREVIEWS: Reason = Reason("link_previews", "previews of links");
 pub(crate) const MISSING_FILES: Reason =
-    Reason("missing_files", "files that are not in the export or the files directory");
+    Reason("missing_files", "files of which neither the export nor the files directory has a correct copy");
 pub(crate) const OTHER_FILES: Reason = Reason("other_files", "parts of the export that are not message history");
 pub(crate) const PUBLIC_ACCESS: Reason =
-    Reason("public_access", "public access to the channels of restricted teams, which become private rooms");
+    Reason("public_access", "public access to channels that not every user could join, which become private rooms");
 pub(crate) const SAVED_MESSAGES: Reason = Reason("saved_messages", "users' marks on messages that they saved");
 pub(crate) const SETTINGS: Reason = Reason("settings", "roles and permission schemes");
 pub(crate) const SYSTEM_MESSAGES: Reason = Reason("system_messages", "notices of joins, leaves and channel changes");
@@ -36,7 +36,10 @@ pub(crate) const UNKNOWN_FORMATTING: Reason =
 pub(crate) const UNKNOWN_RECORDS: Reason = Reason("unknown_records", "records of unknown types");
 pub(crate) const UNLISTED_CONVERSATIONS: Reason =
     Reason("unlisted_conversations", "directories of messages that belong to no listed conversation");
+pub(crate) const UNLISTED_MESSAGES: Reason =
+    Reason("unlisted_messages", "messages in directories that belong to no listed conversation");
 pub(crate) const UNNAMED_REACTIONS: Reason = Reason("unnamed_reactions", "reactions whose user or emoji is not named");
+pub(crate) const UNUSABLE_RECORDS: Reason = Reason("unusable_records", "records that cannot be used");
 
 impl Omitted {
     /// Counts one item. The example is made printable.

@@ -5,6 +5,7 @@ use serde_json::Value;
 
 use crate::limits::MAX_TIME_US;
 use crate::spool::Key;
+use crate::stated::FileKind;
 
 /// The fields have short names, because every post is written to the spool.
 #[derive(Default, Serialize, Deserialize)]
@@ -56,6 +57,7 @@ pub(crate) enum Origin {
         id: String,
         url: Option<String>,
         bytes: Option<u64>,
+        kind: FileKind,
     },
     /// A normalised path, relative to Mattermost's data directory.
     Mattermost(String),

@@ -42,9 +42,9 @@ impl Users {
         Ok(user)
     }
 
-    /// Returns the number of listed users that have a property.
-    pub(crate) fn count(&self, has: impl Fn(&User) -> bool) -> usize {
-        self.by_id.values().filter(|(user, is_listed)| *is_listed && has(user)).count()
+    /// Returns the listed users, in any order.
+    pub(crate) fn all_listed(&self) -> impl Iterator<Item = &User> {
+        self.by_id.values().filter(|(_, is_listed)| *is_listed).map(|(user, _)| user)
     }
 
     /// Returns the name of a direct message between these users.

@@ -5,9 +5,12 @@ use hansard_client::v1::{Import, ImportManifest, ImportState};
 use hansard_client::{Client, RequestId, pages};
 use hansard_command::exit::Failure;
 use hansard_command::text::printable;
+use hansard_import::Unusable;
 
+use super::access::{self, AccessChange};
 use super::input::Input;
-use super::mapping::Mapping;
+use super::mapping::{self, Mapping};
+use super::report::{self, LeftOut};
 use super::review::Review;
 use super::survey::{self, Survey};
 
@@ -18,7 +21,13 @@ pub(super) fn manifest(input: &Input, survey: &Survey, mapping: &Mapping) -> Imp
     // A path such as `.` has no name of its own.
     let path = input.path.canonicalize().unwrap_or_else(|_| input.path.clone());
     let mut file_name = printable(&path.file_name().unwrap_or(path.as_os_str()).to_string_lossy());
-    file_name.truncate(file_name.floor_char_boundary(MAX_FILE_NAME_BYTES));
+    // The name is the only text of the manifest that the second operator and the audit log see.
+    let omission = match survey.unusable.count() {
+        0 => String::new(),
+        count => format!(" (unusable records left out: {count})"),
+    };
+    file_name.truncate(file_name.floor_char_boundary(MAX_FILE_NAME_BYTES - omission.len()));
+    file_name += &omission;
     ImportManifest {
         source: survey.source.to_owned(),
         workspace: survey.workspace.clone(),
@@ -120,6 +129,9 @@ pub struct Requested {
     pub source: &'static str,
     /// The number of attachments whose content the export lacks.
     pub missing_files: u64,
+    pub left_out: Vec<LeftOut>,
+    pub unusable_records: Unusable,
+    pub access_changes: Vec<AccessChange>,
 }
 
 /// Requests the import of an export, unless an open import already covers it. `request_id` repeats an earlier request.
@@ -127,7 +139,7 @@ pub async fn request(client: &Client, input: &Input, request_id: Option<RequestI
     // This fails early for a user who may not import, before the export is read.
     let imports = all(client).await?;
     let (_, survey) = survey::read(input, Vec::new()).await?;
-    let mapping = Mapping::fetch(client, &survey, &input.overrides).await?;
+    let mapping = Mapping::new(&survey, &mapping::people(client).await?, &input.overrides)?;
     let wanted = manifest(input, &survey, &mapping);
     let operator = client.person();
     let open =
@@ -137,7 +149,15 @@ pub async fn request(client: &Client, input: &Input, request_id: Option<RequestI
         None => request_id.map_or(client.clone(), |id| client.with_request_id(id)).request_import(wanted).await?,
     };
     let review = Review::new(&survey, &mapping);
-    Ok(Requested { import, review, source: survey.source, missing_files: survey.missing_files() })
+    Ok(Requested {
+        import,
+        review,
+        source: survey.source,
+        missing_files: survey.missing_files(),
+        left_out: report::left_out(&survey.omitted),
+        access_changes: access::changes(&survey, Some(&mapping)),
+        unusable_records: survey.unusable,
+    })
 }
 
 #[cfg(test)]

@@ -183,7 +183,7 @@ mod tests {
 
     #[test]
     fn batches_fit_a_frame_and_keep_the_order() {
-        let account = Account { person: "0".repeat(32), role: Role::Member, is_active: true };
+        let account = Account { person: "0".repeat(32), role: Role::Member, is_active: true, is_admin: false };
         let author = "u".repeat(128);
         let accounts = Accounts::from([(author.clone(), account)]);
         let (sender, mut receiver) = mpsc::channel(QUEUED_BATCHES);

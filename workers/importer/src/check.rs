@@ -6,11 +6,13 @@ use std::path::Path;
 use anyhow::Result;
 use hansard_client::v1::RoomFilter;
 use hansard_client::{Client, ClientError, pages};
-use hansard_import::ConversationKind;
+use hansard_import::{ConversationKind, Unusable};
 use serde::Serialize;
 
+use super::access::{self, AccessChange, ExpectedRefusal};
+use super::approval;
 use super::input::Input;
-use super::mapping::{Mapping, Participant};
+use super::mapping::{self, Mapping, Participant};
 use super::report::{self, LeftOut};
 use super::retention::RetentionRules;
 use super::review::Review;
@@ -39,6 +41,9 @@ pub struct Findings {
     #[serde(flatten)]
     pub review: Option<Review>,
     pub left_out: Vec<LeftOut>,
+    pub unusable_records: Unusable,
+    pub access_changes: Vec<AccessChange>,
+    pub expected_refusals: Option<Vec<ExpectedRefusal>>,
     pub existing_names: Option<Vec<String>>,
     pub erased_by_retention: Option<u64>,
     pub estimated_seconds: u64,
@@ -83,11 +88,27 @@ pub async fn run(client: Option<&Client>, input: &Input, write_map: Option<&Path
         },
     };
     let cutoffs_us = rules.as_ref().map(RetentionRules::cutoffs_us).unwrap_or_default();
-    let (_, survey) = survey::read(input, cutoffs_us).await?;
-    let (mut mapping, mut existing_names) = (None, None);
+    let (export, survey) = survey::read(input, cutoffs_us).await?;
+    let (mut mapping, mut existing_names, mut expected_refusals) = (None, None, None);
     if let Some(client) = client {
-        mapping = Some(Mapping::fetch(client, &survey, &input.overrides).await?);
-        existing_names = Some(find_existing_names(client, &survey).await?);
+        let mapping = &*mapping.insert(Mapping::new(&survey, &mapping::people(client).await?, &input.overrides)?);
+        let (public, joined) =
+            (room_names(client, RoomFilter::Public).await?, room_names(client, RoomFilter::Joined).await?);
+        let channels =
+            survey.rooms.iter().map(|room| &room.conversation).filter(|it| it.kind != ConversationKind::Direct);
+        let is_in_use = |name: &String| [&public, &joined].iter().any(|names| names.contains(&name.to_lowercase()));
+        existing_names = Some(channels.map(|channel| channel.name.clone()).filter(is_in_use).collect());
+        let imports = match approval::all(client).await {
+            Err(error) if matches!(error.downcast_ref(), Some(ClientError::Refused(_))) => {
+                skipped.push(format!("earlier imports, because they cannot be listed: {error}"));
+                Vec::new()
+            }
+            imports => imports?,
+        };
+        if access::approved_imports(&imports, &survey).next().is_some() {
+            skipped.push("the members of rooms that were imported earlier, which only a run can compare".to_owned());
+        }
+        expected_refusals = Some(access::expected_refusals(&export, &survey, mapping, &imports, &public));
     }
     if let (Some(mapping), Some(path)) = (&mapping, write_map) {
         mapping.write(path)?;
@@ -101,6 +122,8 @@ pub async fn run(client: Option<&Client>, input: &Input, write_map: Option<&Path
         unmatched_users: mapping.as_ref().map(|mapping| users(&survey, mapping, false)),
         review: mapping.as_ref().map(|mapping| Review::new(&survey, mapping)),
         left_out: report::left_out(&survey.omitted),
+        access_changes: access::changes(&survey, mapping.as_ref()),
+        expected_refusals,
         existing_names,
         erased_by_retention: rules.zip(mapping.as_ref()).map(|(rules, mapping)| rules.expired(&survey, mapping)),
         estimated_seconds: estimate_s(&survey),
@@ -111,6 +134,7 @@ pub async fn run(client: Option<&Client>, input: &Input, write_map: Option<&Path
         workspace: survey.workspace,
         sha256: survey.sha256,
         contents: survey.contents,
+        unusable_records: survey.unusable,
     })
 }
 
@@ -130,17 +154,12 @@ fn users(survey: &Survey, mapping: &Mapping, matched: bool) -> Vec<UserFinding> 
     users
 }
 
-/// Returns the names of the channels for which the operator can see a room with the same name.
-async fn find_existing_names(client: &Client, survey: &Survey) -> Result<Vec<String>> {
-    let mut existing = HashSet::new();
-    for filter in [RoomFilter::Public, RoomFilter::Joined] {
-        let rooms = pages::all(async |size, token| {
-            client.list_rooms(filter, size, token).await.map(|page| (page.rooms, page.next_page_token))
-        });
-        existing.extend(rooms.await?.iter().map(|room| room.name.to_lowercase()));
-    }
-    let channels = survey.rooms.iter().map(|room| &room.conversation).filter(|it| it.kind != ConversationKind::Direct);
-    Ok(channels.map(|channel| channel.name.clone()).filter(|name| existing.contains(&name.to_lowercase())).collect())
+/// Returns the names of rooms, in lower case.
+async fn room_names(client: &Client, filter: RoomFilter) -> Result<HashSet<String>> {
+    let rooms = pages::all(async |size, token| {
+        client.list_rooms(filter, size, token).await.map(|page| (page.rooms, page.next_page_token))
+    });
+    Ok(rooms.await?.iter().map(|room| room.name.to_lowercase()).collect())
 }
 
 fn estimate_s(survey: &Survey) -> u64 {

@@ -10,7 +10,7 @@ use futures_util::{StreamExt, TryStreamExt, stream};
 use hansard_command::exit::Failure;
 use hansard_command::files;
 use hansard_egress::{Access, Client, Limits, Response};
-use hansard_import::{Download, Export, Options, Source};
+use hansard_import::{Download, Export, Mismatch, Options, Source};
 use http::{Request, StatusCode, Uri, header};
 use serde::Serialize;
 
@@ -90,7 +90,8 @@ struct Downloader {
     max_bytes: u64,
 }
 
-/// Downloads the files that neither the export nor the directory has. A failed download is not an error.
+/// Downloads the files of which neither the export nor the directory has a correct copy.
+/// A failed download is not an error.
 pub async fn run(fetch: &Fetch<'_>) -> Result<Summary> {
     let server = |text: &String| {
         let origin = text.parse::<Uri>().ok().as_ref().and_then(Origin::of);
@@ -114,7 +115,7 @@ pub async fn run(fetch: &Fetch<'_>) -> Result<Summary> {
     Ok(summary.into_inner())
 }
 
-/// Lists the files that neither the export nor the directory has.
+/// Lists the files to download.
 fn list(fetch: &Fetch<'_>) -> Result<Vec<Download>> {
     let options = Options { files_dir: Some(fetch.directory.to_owned()), ..Options::default() };
     let mut export = Export::open(fetch.export, &options).map_err(survey::read_error)?;
@@ -133,7 +134,7 @@ impl Downloader {
             summary.borrow_mut().oversized += 1;
             return Ok(());
         }
-        match self.get(&download.url).await {
+        match self.get(download).await {
             Ok(content) => {
                 let (path, bytes) = (directory.join(&download.path), content.len() as u64);
                 tokio::task::spawn_blocking(move || store(&path, &content)).await??;
@@ -149,26 +150,30 @@ impl Downloader {
         Ok(())
     }
 
-    /// Returns a link's content, or the reason why it is unavailable.
-    async fn get(&self, link: &str) -> Result<Bytes, String> {
-        const REVOKED: &str = "the export's token may have been revoked";
-        let (mut link, mut is_redirected, mut status) = (link.to_owned(), false, StatusCode::OK);
+    /// Returns a file's content, or the reason why it is unavailable.
+    async fn get(&self, download: &Download) -> Result<Bytes, String> {
+        let (mut link, mut is_redirected, mut status) = (download.url.clone(), false, StatusCode::OK);
         for _ in 0..MAX_REQUESTS {
             let response = self.request(&link).await?;
             let text = |name: header::HeaderName| response.headers.get(name).and_then(|value| value.to_str().ok());
             status = response.status;
             if status == StatusCode::OK {
-                if is_redirected && text(header::CONTENT_TYPE).is_some_and(|it| it.starts_with("text/html")) {
-                    return Err(format!("the link leads to a web page; {REVOKED}"));
+                let is_html =
+                    text(header::CONTENT_TYPE).is_some_and(|it| it.to_ascii_lowercase().starts_with("text/html"));
+                let content = response.body.ok_or("incomplete, or larger than --max-file-bytes")?;
+                if is_html && download.bytes != Some(content.len() as u64) && (is_redirected || !download.is_html()) {
+                    return Err(Mismatch::WebPage.to_string());
                 }
-                return response.body.ok_or_else(|| "incomplete, or larger than --max-file-bytes".to_owned());
+                return download.check(&content).map(|()| content).map_err(|mismatch| mismatch.to_string());
             } else if status.is_redirection() {
                 (link, is_redirected) = (text(header::LOCATION).unwrap_or_default().to_owned(), true);
             } else if status == StatusCode::TOO_MANY_REQUESTS || status.is_server_error() {
                 let pause = response.retry_after(chrono::Utc::now().timestamp()).unwrap_or_default();
                 tokio::time::sleep(pause.clamp(RETRY_PAUSE.0, RETRY_PAUSE.1)).await;
             } else {
-                return Err(format!("HTTP status {status}; the file may have been deleted, or {REVOKED}"));
+                return Err(format!(
+                    "HTTP status {status}; the file may have been deleted, or the export's token revoked"
+                ));
             }
         }
         Err(format!("HTTP status {status} after {MAX_REQUESTS} requests"))

@@ -7,10 +7,13 @@
 //! | `survey` | reads the whole export before anything is written |
 //! | `mapping`, `retention` | match the export's users to accounts; predict what retention erases |
 //! | `review` | finds the matches and rooms that an operator must review |
+//! | `access` | finds where access differs from the source, and predicts the refusals that protect it |
 //! | `check`, `approval`, `fetch` | predict an import's results; request its approval; download its files |
 //! | `rooms`, `batches`, `send` | turn conversations into rooms, and messages into items; send both |
+//! | `uploads` | remembers unattached uploads, so that the next run can cancel those of a killed one |
 //! | `report`, `run` | count what happened; run an approved import |
 
+pub mod access;
 pub mod approval;
 mod batches;
 pub mod check;
@@ -25,6 +28,9 @@ mod rooms;
 pub mod run;
 mod send;
 mod survey;
+mod uploads;
+
+pub use hansard_import::Unusable;
 
 pub use self::input::{Input, Overrides};
 pub use self::mapping::read_overrides;

@@ -32,6 +32,14 @@ pub(super) struct Participant {
 /// The participants, sorted by id.
 pub(super) struct Mapping(pub(super) Vec<Participant>);
 
+/// Returns all accounts of the cluster.
+pub(super) async fn people(client: &Client) -> Result<Vec<Person>> {
+    let people = pages::all(async |size, token| {
+        client.people(size, token).await.map(|page| (page.people, page.next_page_token))
+    });
+    Ok(people.await?)
+}
+
 /// Reads the `--map` file, if there is one.
 pub fn read_overrides(path: Option<&Path>) -> Result<Overrides> {
     let Some(path) = path else { return Ok(Overrides::new()) };
@@ -45,13 +53,9 @@ pub fn read_overrides(path: Option<&Path>) -> Result<Overrides> {
 }
 
 impl Mapping {
-    pub(super) async fn fetch(client: &Client, survey: &Survey, overrides: &Overrides) -> Result<Self> {
-        let accounts = pages::all(async |size, token| {
-            client.people(size, token).await.map(|page| (page.people, page.next_page_token))
-        });
-        let accounts = accounts.await?;
-        let matched = match_users(&survey.users, &accounts, overrides)?;
-        let by_address = match_users(&survey.users, &accounts, &Overrides::new())?;
+    pub(super) fn new(survey: &Survey, accounts: &[Person], overrides: &Overrides) -> Result<Self> {
+        let matched = match_users(&survey.users, accounts, overrides)?;
+        let by_address = match_users(&survey.users, accounts, &Overrides::new())?;
         let mut in_history: HashSet<&String> = survey.authors.keys().collect();
         let mut members: HashSet<&String> = HashSet::new();
         for room in &survey.rooms {
@@ -78,8 +82,8 @@ impl Mapping {
         self.0.iter().filter(|it| it.account.is_err() && it.is_in_history).map(|participant| &participant.user)
     }
 
-    /// Returns the hash that the second operator approves, in hexadecimal. It covers `--private`, and only ids, so
-    /// renaming an account does not change it.
+    /// Returns the hash that the second operator approves, in hexadecimal. It covers `--private`, the omission of
+    /// unusable records, and only ids, so renaming an account does not change it.
     pub(super) fn sha256(&self, survey: &Survey) -> String {
         let mut hash = digest::Context::new(&digest::SHA256);
         hash.update(&[u8::from(survey.is_private)]);
@@ -89,6 +93,10 @@ impl Mapping {
                 hash.update(&(field.len() as u64).to_be_bytes());
                 hash.update(field.as_bytes());
             }
+        }
+        // The export's own hash fixes which records these are. Without any, approvals of earlier releases stay valid.
+        if survey.unusable.count() > 0 {
+            hash.update(format!("unusable records: {}", survey.unusable.count()).as_bytes());
         }
         HEXLOWER.encode(hash.finish().as_ref())
     }

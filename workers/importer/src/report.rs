@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use hansard_client::v1::{EndImportRequest, ImportCount};
-use hansard_import::Omitted;
+use hansard_import::{Omitted, Unusable};
 use serde::Serialize;
 
 /// The most reasons that EndImport accepts, and the most bytes in each.
@@ -62,6 +62,17 @@ pub struct Refused {
     pub reason: String,
 }
 
+/// A room that gets no history until its access matches the export's.
+#[derive(Debug, Serialize)]
+pub struct BlockedRoom {
+    /// The conversation's name.
+    pub room: String,
+    /// The conversation's id in the export.
+    pub conversation: String,
+    /// What is wrong, and what to do.
+    pub advice: String,
+}
+
 #[derive(Debug, Default, Serialize)]
 #[serde(rename_all = "camelCase")]
 pub struct Report {
@@ -78,6 +89,8 @@ pub struct Report {
     pub files: Outcomes,
     pub rooms_without_members: Vec<String>,
     pub left_out: Vec<LeftOut>,
+    pub unusable_records: Unusable,
+    pub blocked_rooms: Vec<BlockedRoom>,
     #[serde(serialize_with = "with_counts")]
     pub refused: BTreeMap<Refused, u64>,
 }

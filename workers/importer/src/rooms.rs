@@ -4,8 +4,9 @@ use std::collections::{BTreeMap, HashMap};
 
 use hansard_client::v1::{ImportRoomRequest, ImportedAuthor, ImportedMember, ImportedTopic, Role, Visibility};
 use hansard_domain::limits::MAX_GROUP_DM_MEMBERS;
-use hansard_import::ConversationKind;
+use hansard_import::{Conversation, ConversationKind, User};
 
+use super::mapping::Mapping;
 use super::survey::{self, Activity};
 
 /// The account that stands for one of the export's users.
@@ -15,16 +16,42 @@ pub(super) struct Account {
     pub(super) role: Role,
     /// Whether the account can sign in, and so manage a room.
     pub(super) is_active: bool,
+    /// Whether the user administers the other messenger.
+    pub(super) is_admin: bool,
 }
 
 /// The accounts by the users' ids in the export.
 pub(super) type Accounts = HashMap<String, Account>;
 
+/// Returns the accounts of the matched users.
+pub(super) fn matched_accounts(mapping: &Mapping) -> Accounts {
+    let matched = mapping.0.iter().filter_map(|participant| {
+        let (user, person) = (&participant.user, participant.account.as_ref().ok()?);
+        let role = match user {
+            User { is_deactivated: true, .. } => Role::Unspecified,
+            User { is_guest: true, .. } => Role::Guest,
+            _ => Role::Member,
+        };
+        let is_active = !person.inactive && !person.bot;
+        Some((user.id.clone(), Account { person: person.id.clone(), role, is_active, is_admin: user.is_admin }))
+    });
+    matched.collect()
+}
+
 /// Returns the request for a conversation's room. It lists all members, in the order in which the cluster admits them.
 pub(super) fn request(room: &Activity, accounts: &Accounts, now_us: i64) -> ImportRoomRequest {
     let conversation = &room.conversation;
     let mut members: BTreeMap<&str, ImportedMember> = BTreeMap::new();
-    for account in conversation.members.iter().filter_map(|id| accounts.get(id)) {
+    let mut joined: Vec<&Account> = conversation.members.iter().filter_map(|id| accounts.get(id)).collect();
+    // Slack may export an archived channel without members, and the first visitor would own its room.
+    if conversation.is_archived
+        && conversation.kind == ConversationKind::Public
+        && joined.iter().all(|account| account.role == Role::Unspecified)
+    {
+        let authors = room.authors.iter().chain(&conversation.creator).filter_map(|id| accounts.get(id));
+        joined.extend(authors.filter(|account| account.role == Role::Member));
+    }
+    for account in joined {
         let member = ImportedMember { person: account.person.clone(), role: account.role.into(), silent: true };
         // Several users may be mapped to one account.
         if members.get(account.person.as_str()).is_none_or(|earlier| earlier.role() != Role::Member) {
@@ -77,34 +104,51 @@ pub(super) fn request(room: &Activity, accounts: &Accounts, now_us: i64) -> Impo
     }
 }
 
-/// Returns the owners who are still members and can sign in. If there are none, another member takes their place, so
-/// that the room can be managed.
+/// Returns the owners who are still members and can sign in. If there are none, the administrators among
+/// the members take their place. No other user does, because an owner can delete the messages of others.
 fn owners<'a>(room: &Activity, accounts: &'a Accounts, members: &BTreeMap<&str, ImportedMember>) -> Vec<&'a str> {
     let eligible = |id: &String| {
         let account = accounts.get(id)?;
         let is_member = members.get(account.person.as_str())?.role() == Role::Member;
         (is_member && account.is_active).then_some(account.person.as_str())
     };
-    let owners: Vec<&str> = room.conversation.owners.iter().filter_map(eligible).collect();
-    if owners.is_empty() { room.conversation.members.iter().filter_map(eligible).take(1).collect() } else { owners }
+    let owners: Vec<&str> =
+        room.conversation.owners.iter().chain(&room.conversation.creator).filter_map(eligible).collect();
+    if !owners.is_empty() {
+        return owners;
+    }
+    let Conversation { kind, members: ids, .. } = &room.conversation;
+    let may_manage = |id: &&String| match kind {
+        // A user's notes to themselves.
+        ConversationKind::Direct => ids.len() == 1,
+        _ => accounts.get(*id).is_some_and(|account| account.is_admin),
+    };
+    ids.iter().filter(may_manage).filter_map(eligible).collect()
 }
 
 /// Returns the user under whose name a room is archived, because exports do not say who did it.
 pub(super) fn archiver(request: &ImportRoomRequest) -> Option<&str> {
-    // A room has an owner unless all members but its guests are deactivated.
-    let preference = [Role::Owner, Role::Guest, Role::Member, Role::Unspecified];
+    let preference = [Role::Owner, Role::Member, Role::Guest, Role::Unspecified];
     let member = preference.iter().find_map(|role| request.members.iter().find(|member| member.role() == *role));
     member.map(|member| member.person.as_str())
 }
 
 #[cfg(test)]
 mod tests {
-    use hansard_import::Conversation;
-
     use super::*;
 
-    /// Each letter is a user. `g` is a guest, and `x` has a locked account.
+    /// Each letter is a user. `d` is an administrator, `g` is a guest, and `x` has a locked account.
     fn plan(kind: ConversationKind, members: &str, owners: &str, authors: &str) -> ImportRoomRequest {
+        plan_with(kind, members, owners, authors, false)
+    }
+
+    fn plan_with(
+        kind: ConversationKind,
+        members: &str,
+        owners: &str,
+        authors: &str,
+        is_archived: bool,
+    ) -> ImportRoomRequest {
         let ids = |letters: &str| letters.chars().map(String::from).collect::<Vec<_>>();
         let accounts = ids("abcdefghx").into_iter().map(|id| {
             let role = match id.as_str() {
@@ -112,7 +156,7 @@ mod tests {
                 "x" => Role::Unspecified,
                 _ => Role::Member,
             };
-            (id.clone(), Account { is_active: id != "x", person: id, role })
+            (id.clone(), Account { is_active: id != "x", is_admin: id == "d", person: id, role })
         });
         let conversation = Conversation {
             id: "C1".into(),
@@ -124,7 +168,7 @@ mod tests {
             members: ids(members),
             owners: ids(owners),
             created_us: None,
-            is_archived: false,
+            is_archived,
         };
         let room = Activity { index: 0, conversation, authors: ids(authors).into_iter().collect(), last_us: None };
         request(&room, &accounts.collect(), 1)
@@ -146,10 +190,19 @@ mod tests {
     }
 
     #[test]
-    fn member_replaces_an_owner_who_has_no_account() {
+    fn only_an_administrator_replaces_an_owner_who_has_no_account() {
         assert_eq!(archiver(&plan(ConversationKind::Public, "xa", "x", "x")), Some("a"));
         let room = plan(ConversationKind::Public, "xgba", "x", "");
-        assert_eq!(roles(&room), [("b", Role::Owner), ("a", Role::Member), ("g", Role::Guest)]);
+        assert_eq!(roles(&room), [("a", Role::Member), ("b", Role::Member), ("g", Role::Guest)]);
+        assert_eq!(roles(&plan(ConversationKind::Private, "xad", "x", "")), [("d", Role::Owner), ("a", Role::Member)]);
+        assert_eq!(roles(&plan(ConversationKind::Direct, "a", "", "")), [("a", Role::Owner)]);
+    }
+
+    #[test]
+    fn authors_become_the_members_of_an_empty_archived_channel_only_if_it_is_public() {
+        let none = Role::Unspecified;
+        assert_eq!(roles(&plan_with(ConversationKind::Public, "", "", "ag", true)), [("g", none), ("a", Role::Member)]);
+        assert_eq!(roles(&plan_with(ConversationKind::Private, "", "", "a", true)), [("a", none)]);
     }
 
     #[test]

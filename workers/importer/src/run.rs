@@ -1,12 +1,13 @@
-//! Runs an approved import. It keeps no state, because the cluster skips what it already has.
+//! Runs an approved import. It keeps no record of its progress, because the cluster skips what it already has.
 
 use std::cell::RefCell;
 use std::time::Duration;
 
 use anyhow::{Result, anyhow};
 use futures_util::{StreamExt, TryStreamExt, stream};
-use hansard_client::v1::{ImportState, ImportedUser, Role};
+use hansard_client::v1::{ImportState, ImportedUser, Person, Role};
 use hansard_client::{Client, ClientError};
+use hansard_command::exit::Failure;
 use hansard_command::text::printable;
 use hansard_import::{Export, User};
 use prost_types::Timestamp;
@@ -15,13 +16,14 @@ use tokio::sync::mpsc;
 
 use super::batches::Reader;
 use super::input::Input;
-use super::mapping::Mapping;
+use super::mapping::{self, Mapping};
 use super::report::{self, Report};
 use super::review::Review;
-use super::rooms::{Account, Accounts};
+use super::rooms::{self, Account, Accounts};
 use super::send::{self, Importer};
 use super::survey::{self, Survey};
-use super::{approval, progress};
+use super::uploads::UploadJournal;
+use super::{access, approval, progress};
 
 /// How long the client of a run must retry each request. This outlasts failovers and the restart of a router.
 pub const REQUEST_DEADLINE: Duration = Duration::from_secs(600);
@@ -35,7 +37,7 @@ pub enum Outcome {
     /// An earlier run finished the import at this time, so this one did nothing.
     AlreadyFinished(Report, Option<Timestamp>),
     Finished(Report),
-    /// An error or a signal stopped the run. What it has written remains.
+    /// An error or a signal stopped the run, or some rooms are blocked. What it has written remains.
     Incomplete(Report, anyhow::Error),
 }
 
@@ -47,7 +49,8 @@ pub async fn run(client: &Client, input: &Input, home: String, request_command: 
     // This fails early for a user who may not import, before the export is read.
     client.imports(1, "").await?;
     let (export, survey) = survey::read(input, Vec::new()).await?;
-    let mapping = Mapping::fetch(client, &survey, &input.overrides).await?;
+    let mut people = mapping::people(client).await?;
+    let mapping = Mapping::new(&survey, &people, &input.overrides)?;
     let (imports, manifest) = (approval::all(client).await?, approval::manifest(input, &survey, &mapping));
     let import = approval::find(&imports, &manifest, &client.person(), request_command)?;
     if import.state() == ImportState::Finished {
@@ -55,14 +58,23 @@ pub async fn run(client: &Client, input: &Input, home: String, request_command: 
         return Ok(Outcome::AlreadyFinished(report, import.ended));
     }
 
+    // Only an earlier import can have left members behind. A room's owners choose its bots.
+    let is_later = access::approved_imports(&imports, &survey).any(|other| other.number != import.number);
+    people.retain(|person| is_later && !person.inactive && !person.bot);
     let left_out = report::left_out(&survey.omitted);
     let rooms_without_members = Review::new(&survey, &mapping).rooms_without_members;
-    let report = RefCell::new(Report { import: import.number, rooms_without_members, left_out, ..Report::default() });
+    let report = RefCell::new(Report {
+        import: import.number,
+        rooms_without_members,
+        left_out,
+        unusable_records: survey.unusable.clone(),
+        ..Report::default()
+    });
     // Unlike the servers, this does not handle SIGHUP, so that it keeps running under nohup.
     let (mut interrupt, mut terminate) = (signal(SignalKind::interrupt())?, signal(SignalKind::terminate())?);
     let work = async {
         tokio::select! {
-            outcome = import_all(client, home, export, survey, &mapping, &report) => outcome,
+            outcome = import_all(client, home, export, survey, &mapping, people, &report) => outcome,
             _ = interrupt.recv() => Err(anyhow!("stopped by SIGINT")),
             _ = terminate.recv() => Err(anyhow!("stopped by SIGTERM")),
         }
@@ -81,17 +93,23 @@ async fn import_all(
     export: Export,
     survey: Survey,
     mapping: &Mapping,
+    possible_members: Vec<Person>,
     report: &RefCell<Report>,
 ) -> Result<()> {
     let accounts = accounts(client, mapping, report).await?;
     let files = export.files().map_err(survey::read_error)?;
-    let importer = Importer::new(client, home, files, report);
+    let importer = Importer::new(client, home, files, UploadJournal::start(client).await?, possible_members, report);
     let reader = Reader { export, rooms: survey.rooms, accounts, filter: survey.filter, operator: client.person() };
     let (queue, mut rooms) = mpsc::channel(1);
     let reading = tokio::task::spawn_blocking(move || reader.run(&queue));
     let rooms = stream::poll_fn(move |context| rooms.poll_recv(context));
     rooms.map(Ok).try_for_each_concurrent(CONCURRENT_ROOMS, |room| importer.import_room(room)).await?;
     reading.await??;
+    if let [first, rest @ ..] = report.borrow().blocked_rooms.as_slice() {
+        let others = if rest.is_empty() { String::new() } else { format!(" The report lists {} more.", rest.len()) };
+        let problem = format!("\"{}\" got no new history: {}.{others}", first.room, first.advice);
+        return Err(Failure::refused(printable(&problem)).into());
+    }
     let request = report.borrow().to_end_request();
     match client.end_import(request).await {
         // The next run finds out whether the import has ended, so the operator needs no request id.
@@ -102,17 +120,7 @@ async fn import_all(
 
 /// Creates the locked accounts, and returns the account of every user who has one.
 async fn accounts(client: &Client, mapping: &Mapping, report: &RefCell<Report>) -> Result<Accounts> {
-    let mut accounts = Accounts::new();
-    for participant in &mapping.0 {
-        let (user, Ok(person)) = (&participant.user, &participant.account) else { continue };
-        let role = match user {
-            User { is_deactivated: true, .. } => Role::Unspecified,
-            User { is_guest: true, .. } => Role::Guest,
-            _ => Role::Member,
-        };
-        let is_active = !person.inactive && !person.bot;
-        accounts.insert(user.id.clone(), Account { person: person.id.clone(), role, is_active });
-    }
+    let mut accounts = rooms::matched_accounts(mapping);
     let (number, placeholders) = (report.borrow().import, mapping.placeholders().collect::<Vec<_>>());
     for users in placeholders.chunks(MAX_USERS) {
         let name = |user: &User| printable(&user.name).trim().to_owned();
@@ -120,7 +128,10 @@ async fn accounts(client: &Client, mapping: &Mapping, report: &RefCell<Report>) 
             users.iter().map(|it| ImportedUser { source_id: it.id.clone(), name: name(it) }).collect();
         let people = send::retry(async || client.import_users(number, request.clone()).await).await?;
         for (user, person) in users.iter().zip(people) {
-            accounts.insert(user.id.clone(), Account { person, role: Role::Unspecified, is_active: false });
+            accounts.insert(
+                user.id.clone(),
+                Account { person, role: Role::Unspecified, is_active: false, is_admin: false },
+            );
         }
         report.borrow_mut().locked_accounts += users.len() as u64;
     }

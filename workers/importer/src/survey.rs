@@ -8,7 +8,9 @@ use std::sync::atomic::{AtomicU64, Ordering::Relaxed};
 use anyhow::{Result, anyhow, bail};
 use data_encoding::HEXLOWER;
 use hansard_command::text::printable;
-use hansard_import::{Conversation, ConversationKind, Export, Files, Message, Omitted, Options, User};
+use hansard_import::{
+    Conversation, ConversationKind, Export, Files, Message, Omitted, Options, Restriction, Unusable, User,
+};
 use prost_types::Timestamp;
 use serde::Serialize;
 
@@ -105,6 +107,8 @@ pub(super) struct Survey {
     /// The users who have written, reacted, pinned or created a channel, by id.
     pub(super) authors: HashMap<String, Authorship>,
     pub(super) omitted: Omitted,
+    pub(super) unusable: Unusable,
+    pub(super) restrictions: Vec<Restriction>,
 }
 
 /// Converts the reader's error. It may quote names from the export, which must not control the terminal.
@@ -134,6 +138,8 @@ pub(super) async fn read(input: &Input, cutoffs_us: Vec<i64>) -> Result<(Export,
             shared.0.fetch_add(1, Relaxed);
         }
         survey.users = export.users();
+        survey.unusable = export.unusable().clone();
+        survey.unusable.add_to(&mut survey.omitted);
         Ok((export, survey))
     });
     let position = || (position.0.load(Relaxed), position.1.load(Relaxed));
@@ -154,6 +160,8 @@ impl Survey {
             users: Vec::new(),
             authors: HashMap::new(),
             omitted: export.omitted().clone(),
+            unusable: Unusable::default(),
+            restrictions: export.restrictions().to_vec(),
         }
     }
 

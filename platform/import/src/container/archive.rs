@@ -58,7 +58,7 @@ pub(super) fn list(file: &File, archive_bytes: u64, listing: &mut Listing) -> Re
         let position =
             Position { offset: header.header_start(), stored_bytes: header.compressed_size(), crc: header.crc32() };
         let position = super::Position::Archive(position);
-        listing.entries.push(Entry { path: path.into(), bytes: header.size(), position });
+        listing.entries.push(Entry::new(path, header.name_raw(), header.size(), position));
     }
     check_sizes(archive_bytes, listing)
 }

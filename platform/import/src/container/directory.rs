@@ -1,9 +1,10 @@
 //! Reads an unpacked export. Symbolic links are refused, because they could attach any of the operator's files.
 
 use std::fs::{self, File};
+use std::os::unix::ffi::OsStrExt;
 use std::path::{Path, PathBuf};
 
-use super::{Entry, Listing, Position};
+use super::{Entry, Listing, Position, code_pages};
 use crate::error::{Error, Problem};
 
 pub(super) fn list(root: &Path, listing: &mut Listing) -> Result<(), Error> {
@@ -13,14 +14,16 @@ pub(super) fn list(root: &Path, listing: &mut Listing) -> Result<(), Error> {
         for child in fs::read_dir(root.join(&directory)).map_err(|error| unreadable(&directory, error))? {
             let child = child.map_err(|error| unreadable(&directory, error))?;
             let on_disk = directory.join(child.file_name());
-            let Some(path) = listing.admit(&on_disk.to_string_lossy())? else { continue };
+            let raw = on_disk.as_os_str().as_bytes();
+            let name: Vec<String> = code_pages::components(raw).map(code_pages::default_name).collect();
+            let Some(path) = listing.admit(&name.join("/"))? else { continue };
             // This does not follow a link.
             let metadata = child.metadata().map_err(|error| unreadable(&on_disk, error))?;
             if metadata.is_dir() {
                 directories.push(on_disk);
             } else if metadata.is_file() {
-                let position = Position::Disk(on_disk.into());
-                listing.entries.push(Entry { path: path.into(), bytes: metadata.len(), position });
+                let position = Position::Disk(on_disk.as_path().into());
+                listing.entries.push(Entry::new(path, raw, metadata.len(), position));
             } else {
                 return Err(listing.error(&path, Problem::SpecialFile));
             }

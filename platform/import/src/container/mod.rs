@@ -4,8 +4,10 @@
 //! it is read.
 
 mod archive;
+mod code_pages;
 mod directory;
 
+use std::collections::HashSet;
 use std::fs;
 use std::io::{self, BufRead, BufReader, Read};
 use std::path::{Path, PathBuf};
@@ -19,14 +21,23 @@ use crate::error::{Error, Problem};
 use crate::limits::{MAX_ENTRIES, MAX_LISTING_BYTES, MAX_PATH_BYTES};
 use crate::text::printable;
 
+pub(crate) const BYTE_ORDER_MARK: [u8; 3] = [0xef, 0xbb, 0xbf];
 const BUFFER_BYTES: u64 = 64 << 10;
 
 /// A regular file in the export.
 pub(crate) struct Entry {
     /// The path, in the form of [`normalise`].
     path: Box<str>,
+    /// The path as it is stored, unless it is ASCII.
+    raw_path: Option<Box<[u8]>>,
     pub(crate) bytes: u64,
     position: Position,
+}
+
+impl Entry {
+    fn new(path: String, raw_path: &[u8], bytes: u64, position: Position) -> Self {
+        Self { path: path.into(), raw_path: (!raw_path.is_ascii()).then(|| raw_path.into()), bytes, position }
+    }
 }
 
 enum Position {
@@ -56,14 +67,14 @@ impl Container {
         let unreadable = |error| Error::at_path(path, Problem::Unreadable(error));
         let metadata = fs::metadata(path).map_err(unreadable)?;
         let mut listing = Listing { label: printable(&path.to_string_lossy()), ..Listing::default() };
-        let is_single_file = metadata.is_file() && path.extension().is_some_and(|extension| extension == "jsonl");
+        let is_single_file = metadata.is_file() && is_json_lines(path).map_err(unreadable)?;
         let storage = if metadata.is_dir() {
             directory::list(path, &mut listing)?;
             Storage::Directory(path.to_owned())
         } else if is_single_file {
             let path = fs::canonicalize(path).map_err(unreadable)?;
             let position = Position::Disk(Path::new(path.file_name().unwrap_or_default()).into());
-            listing.entries.push(Entry { path: "import.jsonl".into(), bytes: metadata.len(), position });
+            listing.entries.push(Entry::new("import.jsonl".to_owned(), &[], metadata.len(), position));
             Storage::Directory(path.with_file_name(""))
         } else if metadata.is_file() {
             let file = fs::File::open(path).map_err(unreadable)?;
@@ -72,12 +83,44 @@ impl Container {
         } else {
             return Err(Error::at_path(path, Problem::SpecialFile));
         };
-        listing.entries.sort_unstable_by(|one, other| one.path.cmp(&other.path));
-        if let Some(pair) = listing.entries.windows(2).find(|pair| pair[0].path == pair[1].path) {
-            return Err(listing.error(&pair[0].path, Problem::DuplicateName));
-        }
         let Listing { label, entries, .. } = listing;
-        Ok(Self { label, storage, wrapper_bytes: wrapper_bytes(&entries), entries, is_single_file })
+        let mut container = Self { label, storage, wrapper_bytes: 0, entries, is_single_file };
+        container.index()?;
+        Ok(container)
+    }
+
+    /// Sorts the entries, and removes identical copies. Mattermost writes an attachment once for each use.
+    fn index(&mut self) -> Result<(), Error> {
+        self.entries.sort_unstable_by(|one, other| one.path.cmp(&other.path));
+        for copies in self.entries.chunk_by(|one, other| one.path == other.path).filter(|copies| copies.len() > 1) {
+            let first = self.sha256_of(&copies[0])?;
+            for copy in &copies[1..] {
+                if self.sha256_of(copy)? != first {
+                    return Err(self.error_in(copy, Problem::DuplicateName));
+                }
+            }
+        }
+        self.entries.dedup_by(|one, other| one.path == other.path);
+        self.wrapper_bytes = wrapper_bytes(&self.entries);
+        Ok(())
+    }
+
+    /// Returns the stored paths that are not ASCII.
+    pub(crate) fn raw_paths(&self) -> impl Iterator<Item = &[u8]> {
+        self.entries.iter().filter_map(|entry| entry.raw_path.as_deref())
+    }
+
+    /// Decodes the paths in the code page in which their parts are among the `expected` names.
+    pub(crate) fn decode_paths(&mut self, expected: &HashSet<String>) -> Result<(), Error> {
+        let decoded = code_pages::decode(self.raw_paths().flat_map(code_pages::components).collect(), expected);
+        for entry in &mut self.entries {
+            let Some(raw) = &entry.raw_path else { continue };
+            let decode = |part: &[u8]| decoded.get(part).cloned().unwrap_or_else(|| code_pages::default_name(part));
+            if let Ok(path) = normalise(&code_pages::components(raw).map(decode).collect::<Vec<_>>().join("/")) {
+                entry.path = path.into();
+            }
+        }
+        self.index()
     }
 
     /// Returns the directory that contains the export, if the export is a single file.
@@ -91,6 +134,14 @@ impl Container {
     /// Returns a file's path without the wrapping directories.
     pub(crate) fn name<'e>(&self, entry: &'e Entry) -> &'e str {
         &entry.path[self.wrapper_bytes..]
+    }
+
+    /// Returns the name under which an operator finds a file.
+    pub(crate) fn printable_name(&self, entry: &Entry) -> String {
+        match &entry.position {
+            Position::Disk(name) if self.is_single_file => printable(&name.to_string_lossy()),
+            _ => printable(self.name(entry)),
+        }
     }
 
     pub(crate) fn find(&self, name: &str) -> Option<&Entry> {
@@ -162,18 +213,31 @@ impl Container {
         }
         let mut listing = Sha256::new();
         for entry in &self.entries {
-            let mut content = IoWrapper(Sha256::new());
-            self.read(entry, &mut |reader| match io::copy(reader, &mut content) {
-                Ok(_) => Ok(()),
-                Err(error) => Err(self.error_in(entry, Problem::Unreadable(error))),
-            })?;
+            let content = self.sha256_of(entry)?;
             if self.is_single_file {
-                return Ok(content.0.finalize().into());
+                return Ok(content);
             }
-            listing.update(format!("{}  {}\n", HEXLOWER.encode(&content.0.finalize()), entry.path));
+            listing.update(format!("{}  {}\n", HEXLOWER.encode(&content), entry.path));
         }
         Ok(listing.finalize().into())
     }
+
+    fn sha256_of(&self, entry: &Entry) -> Result<[u8; 32], Error> {
+        let mut content = IoWrapper(Sha256::new());
+        self.read(entry, &mut |reader| match io::copy(reader, &mut content) {
+            Ok(_) => Ok(()),
+            Err(error) => Err(self.error_in(entry, self.read_problem(error))),
+        })?;
+        Ok(content.0.finalize().into())
+    }
+}
+
+/// Whether a file has lines of JSON, whatever it is named.
+fn is_json_lines(path: &Path) -> io::Result<bool> {
+    let mut reader = BufReader::new(fs::File::open(path)?);
+    let start = reader.fill_buf()?;
+    let is_object = start.strip_prefix(&BYTE_ORDER_MARK).unwrap_or(start).trim_ascii_start().starts_with(b"{");
+    Ok(is_object || path.extension().is_some_and(|extension| extension == "jsonl"))
 }
 
 /// The files that have been listed so far.

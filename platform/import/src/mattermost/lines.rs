@@ -3,23 +3,20 @@
 use std::collections::{HashMap, HashSet};
 
 use data_encoding::HEXLOWER;
+use serde_json::Value;
 use sha2::{Digest, Sha256};
 
-use super::records::{ChannelRecord, DirectChannelRecord, Line, TeamRecord, UserRecord};
+use super::records::{ChannelRecord, DirectChannelRecord, Line, PostRecord, TeamRecord, UserRecord};
+use super::teams::{Employees, Team};
 use super::{Reader, posts};
 use crate::error::Problem;
 use crate::export::Catalogue;
+use crate::json::{self, Record};
 use crate::limits::{MAX_CONVERSATION_ID_BYTES, MAX_CONVERSATIONS, MAX_MEMBERSHIPS, MAX_NAME_BYTES, MAX_TOPIC_BYTES};
-use crate::model::{Conversation, ConversationKind, Source, User};
-use crate::{omission, text, users};
+use crate::model::{Conversation, ConversationKind, Restriction, Source, User};
+use crate::{omission, post, text, users};
 
-#[derive(Default)]
-struct Team {
-    display_name: Option<String>,
-    /// Whether every user of the server may join.
-    is_open: bool,
-    members: HashSet<String>,
-}
+const NO_CONVERSATION: &str = "the thread names no valid channel or members";
 
 /// What is known about a conversation in addition to the catalogue.
 struct Channel {
@@ -33,6 +30,8 @@ pub(super) struct Loader<'a> {
     catalogue: &'a mut Catalogue,
     reader: Reader,
     has_version: bool,
+    /// Whether all lines of users were usable.
+    has_all_users: bool,
     teams: HashMap<String, Team>,
     /// In the order of the catalogue's conversations.
     channels: Vec<Channel>,
@@ -48,6 +47,7 @@ impl<'a> Loader<'a> {
             catalogue,
             reader: Reader::default(),
             has_version: false,
+            has_all_users: true,
             teams: HashMap::new(),
             channels: Vec::new(),
             positions: HashMap::new(),
@@ -55,12 +55,66 @@ impl<'a> Loader<'a> {
         }
     }
 
-    pub(super) fn add(&mut self, line: Line) -> Result<(), Problem> {
+    /// Adds a line, or lists it as unusable.
+    pub(super) fn add(&mut self, record: &Record<'_>) -> Result<(), Problem> {
+        let Err(problem) = record.parse().and_then(|line| self.add_line(line)) else { return Ok(()) };
+        if matches!(problem, Problem::Record(_) | Problem::UnsafePath(_)) && self.salvage_thread(record)? {
+            return Ok(());
+        }
+        let kind = record.parse::<Value>().map(|line| line["type"] == "user");
+        self.has_all_users &= !kind.unwrap_or_else(|_| record.opens_with("\"user\""));
+        self.catalogue.unusable.add(record, problem)
+    }
+
+    /// Adds the usable posts of a thread that has unusable ones. Returns false if the line is not a thread.
+    fn salvage_thread(&mut self, record: &Record<'_>) -> Result<bool, Problem> {
+        let Ok(mut line) = record.parse::<Value>() else { return Ok(false) };
+        let is_direct = line["type"] == "direct_post";
+        let root = line.get_mut(if is_direct { "direct_post" } else { "post" }).map(Value::take);
+        let Some(mut root) = root.filter(|_| is_direct || line["type"] == "post") else { return Ok(false) };
+        let Some(Value::Array(replies)) = root.get_mut("replies").map(Value::take) else { return Ok(false) };
+        let name = |field: &str| root[field].as_str().map(str::to_owned);
+        let position = match is_direct {
+            true => self.direct_channel(serde_json::from_value(root["channel_members"].clone()).unwrap_or_default()),
+            false => self.channel(name("team"), name("channel")),
+        };
+        let mut usable = |post: &Value| -> Result<Option<PostRecord>, Problem> {
+            let checked =
+                position.as_ref().map_err(|_| Problem::record(NO_CONVERSATION)).and_then(|_| usable_post(post));
+            checked.map(Some).or_else(|problem| self.catalogue.unusable.add(record, problem).map(|()| None))
+        };
+        let root = usable(&root)?;
+        let replies: Vec<_> = replies.iter().filter_map(|reply| usable(reply).transpose()).collect::<Result<_, _>>()?;
+        match (position, root) {
+            (Ok(at), Some(root)) => self.add_thread(PostRecord { replies: Some(replies), ..root }, at)?,
+            (Ok(at), None) => replies.into_iter().try_for_each(|reply| self.add_thread(reply, at))?,
+            (Err(Problem::Record(_)), _) => {}
+            (Err(problem), _) => return Err(problem),
+        }
+        Ok(true)
+    }
+
+    /// Adds all posts of a thread, or none.
+    fn add_thread(&mut self, root: PostRecord, position: usize) -> Result<(), Problem> {
+        if let Some((user, time_us)) = departure(&root) {
+            self.catalogue.note_departure(position, user, time_us);
+        }
+        let (length, earlier) = (self.reader.posts[position].len(), std::mem::take(&mut self.catalogue.omitted));
+        let outcome = posts::add_thread(root, position, &mut self.reader, self.catalogue);
+        let of_thread = std::mem::replace(&mut self.catalogue.omitted, earlier);
+        match outcome {
+            Ok(()) => self.catalogue.omitted.merge(&of_thread),
+            Err(_) => self.reader.posts[position].truncate(length),
+        }
+        outcome
+    }
+
+    fn add_line(&mut self, line: Line) -> Result<(), Problem> {
         let kind = line.kind.ok_or_else(|| Problem::record("the line has no `type`"))?;
         let absent = || Problem::Record(format!("the line has no `{kind}`"));
         match kind.as_str() {
             "version" if line.version == Some(1) => self.has_version = true,
-            "version" => return Err(Problem::record("only version 1 of the bulk export format is supported")),
+            "version" => return Err(Problem::Version),
             "team" => self.add_team(*line.team.ok_or_else(absent)?)?,
             "channel" => self.add_channel(*line.channel.ok_or_else(absent)?)?,
             "user" => self.add_user(*line.user.ok_or_else(absent)?, false)?,
@@ -69,12 +123,12 @@ impl<'a> Loader<'a> {
             "post" => {
                 let mut post = *line.post.ok_or_else(absent)?;
                 let position = self.channel(post.team.take(), post.channel.take())?;
-                posts::add_thread(post, position, &mut self.reader, self.catalogue)?;
+                self.add_thread(post, position)?;
             }
             "direct_post" => {
                 let mut post = *line.direct_post.ok_or_else(absent)?;
                 let position = self.direct_channel(post.channel_members.take().unwrap_or_default())?;
-                posts::add_thread(post, position, &mut self.reader, self.catalogue)?;
+                self.add_thread(post, position)?;
             }
             "emoji" => {
                 let name = line.emoji.and_then(|emoji| emoji.name);
@@ -92,9 +146,7 @@ impl<'a> Loader<'a> {
     }
 
     fn add_team(&mut self, record: TeamRecord) -> Result<(), Problem> {
-        let team = self.team(slug(record.name, "name")?)?;
-        team.display_name = text::first_line([record.display_name.as_deref()], MAX_NAME_BYTES);
-        team.is_open = record.allow_open_invite == Some(true);
+        self.team(slug(record.name.clone(), "name")?)?.define(&record);
         Ok(())
     }
 
@@ -126,7 +178,15 @@ impl<'a> Loader<'a> {
 
     fn add_user(&mut self, record: UserRecord, is_bot: bool) -> Result<(), Problem> {
         let id = username(record.username, "username")?;
-        for membership in record.teams.into_iter().flatten() {
+        let teams = record.teams.unwrap_or_default();
+        // A user who is left out must not have become a member of anything.
+        for team in &teams {
+            slug(team.name.clone(), "teams.name")?;
+            team.channels.iter().flatten().try_for_each(|channel| slug(channel.name.clone(), "channel").map(drop))?;
+        }
+        let mut is_guest = has_role(record.roles.as_deref(), "system_guest");
+        for membership in teams {
+            is_guest |= has_role(membership.roles.as_deref(), "team_guest");
             let team = slug(membership.name, "teams.name")?;
             let channels = membership.channels.unwrap_or_default();
             self.count_memberships(1 + channels.len())?;
@@ -134,22 +194,29 @@ impl<'a> Loader<'a> {
                 let position = self.channel(Some(team.clone()), channel.name)?;
                 let conversation = &mut self.catalogue.conversations[position];
                 conversation.members.push(id.clone());
+                is_guest |= has_role(channel.roles.as_deref(), "channel_guest");
                 if has_role(channel.roles.as_deref(), "channel_admin") {
                     conversation.owners.push(id.clone());
                 }
             }
-            self.team(team)?.members.insert(id.clone());
+            let team = self.team(team)?;
+            team.members.insert(id.clone());
+            if has_role(membership.roles.as_deref(), "team_admin") {
+                team.admins.insert(id.clone());
+            }
         }
         let full_name = [record.first_name, record.last_name].map(Option::unwrap_or_default).join(" ");
         let names = [record.display_name.as_deref(), Some(&full_name), record.nickname.as_deref()];
         // A bot may have a `user` line as well.
-        let is_bot = is_bot || self.catalogue.users.listed(&id).is_some_and(|user| user.is_bot);
+        let earlier = self.catalogue.users.listed(&id).cloned().unwrap_or_default();
+        let is_bot = is_bot || earlier.is_bot;
         self.catalogue.users.list(User {
             name: text::first_line(names, MAX_NAME_BYTES).unwrap_or_else(|| id.clone()),
             email: users::email(record.email.as_deref()).filter(|_| !is_bot),
             is_bot,
-            is_guest: has_role(record.roles.as_deref(), "system_guest"),
-            is_deactivated: record.delete_at.is_some_and(|time| time > 0),
+            is_guest: is_guest || earlier.is_guest,
+            is_deactivated: record.delete_at.is_some_and(|time| time > 0) || earlier.is_deactivated,
+            is_admin: has_role(record.roles.as_deref(), "system_admin"),
             id,
         })
     }
@@ -222,8 +289,9 @@ impl<'a> Loader<'a> {
         if !self.has_version {
             return Err(Problem::UnknownFormat);
         }
-        let restricted_teams = self.restricted_teams();
-        let Catalogue { conversations, users, omitted, .. } = self.catalogue;
+        let Catalogue { conversations, users, .. } = &mut *self.catalogue;
+        let (employees, undefined) = (Employees::new(users), Team::default());
+        let (mut access, mut restrictions) = (HashMap::new(), Vec::new());
         let parts = std::mem::take(conversations).into_iter().zip(std::mem::take(&mut self.reader.posts));
         let parts: Vec<_> =
             parts.zip(&self.channels).filter(|((_, posts), channel)| channel.is_defined || !posts.is_empty()).collect();
@@ -238,14 +306,23 @@ impl<'a> Loader<'a> {
             }
             match &channel.team {
                 None => conversation.name = users.title(&conversation.members),
-                Some(team) => {
+                Some(name) => {
+                    let team = self.teams.get(name).unwrap_or(&undefined);
                     if teams_by_name[&conversation.name].len() > 1 {
-                        let label = self.teams.get(team).and_then(|team| team.display_name.as_ref()).unwrap_or(team);
+                        let label = team.display_name.as_ref().unwrap_or(name);
                         conversation.name = text::line(&format!("{} ({label})", conversation.name), MAX_NAME_BYTES);
                     }
-                    if conversation.kind == ConversationKind::Public && restricted_teams.contains(team) {
+                    if conversation.owners.is_empty() {
+                        conversation
+                            .owners
+                            .extend(conversation.members.iter().filter(|id| team.admins.contains(*id)).cloned());
+                    }
+                    if conversation.kind == ConversationKind::Public
+                        && let Err(outsider) =
+                            access.entry(name).or_insert_with(|| team.check_open(&employees, self.has_all_users))
+                    {
                         conversation.kind = ConversationKind::Private;
-                        omitted.record(omission::PUBLIC_ACCESS, 1, Some(&conversation.name));
+                        restrictions.push(Restriction { name: conversation.name.clone(), outsider: outsider.clone() });
                     }
                 }
             }
@@ -254,17 +331,36 @@ impl<'a> Loader<'a> {
             self.reader.posts.push(posts);
             conversations.push(conversation);
         }
+        restrictions.into_iter().for_each(|restriction| self.catalogue.note_restriction(restriction));
         Ok(self.reader)
     }
+}
 
-    /// Returns the teams that some members of other teams can neither see nor join.
-    fn restricted_teams(&self) -> HashSet<String> {
-        let is_full_member = |id: &&String| self.catalogue.users.listed(id).is_some_and(users::is_full_member);
-        let everyone: HashSet<_> = self.teams.values().flat_map(|team| &team.members).filter(is_full_member).collect();
-        let is_restricted =
-            |team: &Team| !team.is_open && team.members.iter().filter(is_full_member).count() < everyone.len();
-        self.teams.iter().filter(|(_, team)| is_restricted(team)).map(|(name, _)| name.clone()).collect()
+/// Parses one post of a thread, and checks it by adding it to an empty export.
+fn usable_post(post: &Value) -> Result<PostRecord, Problem> {
+    let source = post.to_string();
+    // An offset in this text would not be one in the line.
+    let parse = || {
+        json::parse::<PostRecord>(source.as_bytes())
+            .map_err(|_| Problem::record("a post has a value of the wrong type"))
+    };
+    let record = parse()?;
+    if record.replies.as_ref().is_some_and(|replies| !replies.is_empty()) {
+        return Err(Problem::record("a reply must not have `replies`"));
     }
+    let mut reader = Reader { posts: vec![Vec::new()], ..Reader::default() };
+    posts::add_thread(record, 0, &mut reader, &mut Catalogue::default())?;
+    parse()
+}
+
+/// Returns the user and the time, if a post is a notice that a user left or was removed.
+fn departure(notice: &PostRecord) -> Option<(String, i64)> {
+    let user = match notice.kind.as_deref()? {
+        "system_leave_channel" => notice.user.as_deref()?,
+        "system_remove_from_channel" => notice.props.as_ref()?.removed_username.as_ref()?.as_str()?,
+        _ => return None,
+    };
+    username(Some(user.to_owned()), "user").ok().zip(post::time_us(notice.create_at?, 1_000))
 }
 
 fn has_role(roles: Option<&str>, role: &str) -> bool {

@@ -23,7 +23,11 @@ pub(super) struct Line {
 pub(super) struct TeamRecord {
     pub(super) name: Option<String>,
     pub(super) display_name: Option<String>,
+    #[serde(rename = "type")]
+    pub(super) kind: Option<String>,
     pub(super) allow_open_invite: Option<bool>,
+    /// The e-mail domains of the users who may join, separated by commas or spaces.
+    pub(super) allowed_domains: Option<String>,
 }
 
 #[derive(Deserialize)]
@@ -101,6 +105,9 @@ pub(super) struct PostRecord {
 /// Integrations can store any value in these.
 #[derive(Default, Deserialize)]
 pub(super) struct Props {
+    /// In a notice that a member was removed.
+    #[serde(rename = "removedUsername")]
+    pub(super) removed_username: Option<Value>,
     pub(super) attachments: Option<Value>,
     pub(super) override_username: Option<Value>,
 }

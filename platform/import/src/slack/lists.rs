@@ -1,21 +1,23 @@
-//! Reads the lists of users and conversations.
+//! Reads the lists of conversations, and finds their directories.
 
-use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
+use std::collections::{BTreeSet, HashMap, HashSet};
 
 use hansard_slack::history;
+use serde::Deserialize;
 
-use super::records::{ConversationRecord, Label, UserRecord, seconds_to_us, time_us};
+use super::grid::Grid;
+use super::records::{ConversationRecord, Label, seconds_to_us, time_us};
+use super::user_lists::{self, Organisation, USER_LISTS};
 use super::{Channel, Reader, References, is_day};
 use crate::container::{Container, normalise};
 use crate::error::{Error, Problem};
 use crate::export::Catalogue;
-use crate::files::UPLOADS;
-use crate::json::{self, Layout};
+use crate::files::slack_file_id;
+use crate::json::{self, Layout, Record};
 use crate::limits::{MAX_CONVERSATIONS, MAX_MEMBERSHIPS, MAX_NAME_BYTES, MAX_TOPIC_BYTES};
-use crate::model::{Conversation, ConversationKind, Source, Topic, User};
-use crate::{omission, text, users};
+use crate::model::{Conversation, ConversationKind, Restriction, Topic};
+use crate::{omission, text};
 
-const USER_LISTS: [&str; 2] = ["org_users.json", "users.json"];
 const CONVERSATION_LISTS: [(&str, ConversationKind); 4] = [
     ("channels.json", ConversationKind::Public),
     ("groups.json", ConversationKind::Private),
@@ -43,104 +45,102 @@ fn split_path(path: &str) -> (&str, &str) {
     path.split_at(path.rfind('/').map_or(0, |at| at + 1))
 }
 
+/// Whether a path is that of a list or of a day's messages, as opposed to an attachment.
+pub(crate) fn is_history(path: &str) -> bool {
+    let (directory, name) = split_path(path);
+    let is_root = directory.is_empty() || (directory.starts_with(TEAMS) && directory.matches('/').count() == 2);
+    (is_root && is_list(name)) || (is_day(name) && !path.starts_with("__uploads/"))
+}
+
+/// What identifies a conversation, even if the rest of its record is unusable.
+#[derive(Default, Deserialize)]
+struct Identity {
+    id: Option<String>,
+    name: Option<String>,
+}
+
+/// Returns the names of the conversations that are not ASCII, if any path may need them to be decoded.
+pub(crate) fn expected_names(container: &Container) -> Result<HashSet<String>, Error> {
+    let mut names = HashSet::new();
+    if container.raw_paths().next().is_none() {
+        return Ok(names);
+    }
+    for entry in container.under("") {
+        let path = container.name(entry);
+        if is_history(path) && CONVERSATION_LISTS.iter().any(|(list, _)| *list == split_path(path).1) {
+            json::split(container, entry, Layout::Array, &mut |record| {
+                let name = record.parse::<Identity>().unwrap_or_default().name.filter(|name| !name.is_ascii());
+                names.extend(name.and_then(|name| normalise(&name).ok()));
+                Problem::check_limit(names.len(), MAX_CONVERSATIONS, "conversations")
+            })?;
+        }
+    }
+    Ok(names)
+}
+
 pub(super) fn read(container: &Container, catalogue: &mut Catalogue) -> Result<Reader, Error> {
-    let reader = Reader { channels: Vec::new(), channel_names: HashMap::new(), bot_users: HashMap::new() };
+    let teams = teams(container);
+    let Organisation { bot_users, grid } = user_lists::read(container, &teams, catalogue)?;
+    let has_users = catalogue.users.all_listed().next().is_some();
     let mut lists = Lists {
+        has_users,
         catalogue,
-        reader,
+        reader: Reader { channels: Vec::new(), channel_names: HashMap::new(), bot_users },
         positions: HashMap::new(),
+        roots: Vec::new(),
         directories: HashMap::new(),
-        workspaces: BTreeMap::new(),
+        disputed: HashSet::new(),
+        private_ids: HashSet::new(),
         memberships: 0,
     };
-    let teams = teams(container);
-    let roots = || std::iter::once("").chain(teams.iter().copied());
-    let mut team_sizes = Vec::new();
-    for root in roots() {
-        team_sizes.push(lists.read_users(container, root)?);
-    }
-    let everyone = lists.catalogue.users.count(users::is_full_member);
-    let mut homes = Vec::new();
-    for (root, size) in roots().zip(team_sizes) {
-        let is_restricted = !root.is_empty() && size < everyone;
+    for root in std::iter::once("").chain(teams.iter().copied()) {
         for (list, kind) in CONVERSATION_LISTS {
             let Some(entry) = container.find(&format!("{root}{list}")) else { continue };
-            json::read(container, entry, Layout::Array, &mut |record| lists.add_conversation(record, root, kind))?;
+            json::split(container, entry, Layout::Array, &mut |record| {
+                let Err(problem) = lists.add_conversation(record, root, kind) else { return Ok(()) };
+                lists.catalogue.unusable.add(record, problem)?;
+                lists.dispute(record.parse().unwrap_or_default(), root, kind)
+            })?;
         }
-        homes.resize(lists.catalogue.conversations.len(), (root, is_restricted));
     }
-    lists.finish_conversations(&homes);
-    lists.report_unused_files(container, &teams);
-    let workspace = lists.workspaces.into_iter().max_by_key(|(_, weight)| *weight).map(|(id, _)| id);
-    lists.catalogue.workspace = workspace.unwrap_or_else(|| Source::Slack.name().to_owned());
+    lists.finish_conversations(grid.as_ref());
+    lists.report_unused_files(container);
     Ok(lists.reader)
 }
 
 struct Lists<'a> {
     catalogue: &'a mut Catalogue,
     reader: Reader,
+    /// Whether the export lists any users.
+    has_users: bool,
     /// The position of each conversation, by id.
     positions: HashMap<String, usize>,
+    /// The directories whose lists have each conversation.
+    roots: Vec<Vec<&'a str>>,
     /// The position of the conversation that owns each directory.
     directories: HashMap<String, usize>,
-    /// For each workspace id, whether the primary owner has it, and how many users do. Others are partners' ids.
-    workspaces: BTreeMap<String, (bool, usize)>,
+    /// The directories that no conversation gets, because they may hold the messages of another.
+    disputed: HashSet<String>,
+    /// The ids that an unusable record lists as private.
+    private_ids: HashSet<String>,
     memberships: usize,
 }
 
-impl Lists<'_> {
-    /// Returns the number of full members that a workspace lists.
-    fn read_users(&mut self, container: &Container, root: &str) -> Result<usize, Error> {
-        let mut full_members = HashSet::new();
-        for entry in USER_LISTS.iter().filter_map(|list| container.find(&format!("{root}{list}"))) {
-            json::read(container, entry, Layout::Array, &mut |record| {
-                let user = self.user(record)?;
-                // The organisation's list comes first, and decides.
-                let known = self.catalogue.users.listed(&user.id);
-                if users::is_full_member(&user) && known.is_none_or(users::is_full_member) {
-                    full_members.insert(user.id.clone());
-                }
-                if known.is_none() { self.catalogue.users.list(user) } else { Ok(()) }
-            })?;
-        }
-        Ok(full_members.len())
+impl<'a> Lists<'a> {
+    /// Keeps the messages of an unusable conversation away from the members of one with the same name or id.
+    fn dispute(&mut self, Identity { id, name }: Identity, root: &str, kind: ConversationKind) -> Result<(), Problem> {
+        self.disputed.extend(name.and_then(|name| directory(root, &name).ok()));
+        self.private_ids.extend(text::id(id, "id").ok().filter(|_| kind != ConversationKind::Public));
+        Problem::check_limit(self.disputed.len().max(self.private_ids.len()), MAX_CONVERSATIONS, "conversations")
     }
 
-    fn user(&mut self, record: UserRecord) -> Result<User, Problem> {
+    fn add_conversation(&mut self, source: &Record<'_>, root: &'a str, kind: ConversationKind) -> Result<(), Problem> {
+        let record: ConversationRecord = source.parse()?;
         let id = text::id(record.id, "id")?;
-        let profile = record.profile.unwrap_or_default();
-        if self.catalogue.users.listed(&id).is_none() {
-            let organisation = record.enterprise_user.and_then(|user| user.enterprise_id);
-            if record.is_stranger != Some(true)
-                && let Ok(workspace) = text::id(organisation.or(record.team_id), "team_id")
-            {
-                let (has_owner, count) = self.workspaces.entry(workspace).or_default();
-                *has_owner |= record.is_primary_owner == Some(true);
-                *count += 1;
-            }
-            if let Ok(bot) = text::id(profile.bot_id.clone(), "bot_id") {
-                self.reader.bot_users.insert(bot, id.clone());
-            }
-        }
-        let name = profile.best_name();
-        let names = [record.real_name.as_deref(), name.as_deref(), record.name.as_deref()];
-        Ok(User {
-            name: text::first_line(names, MAX_NAME_BYTES).unwrap_or_else(|| id.clone()),
-            email: users::email(profile.email.as_deref()),
-            is_bot: record.is_bot == Some(true) || id == "USLACKBOT",
-            is_guest: [record.is_restricted, record.is_ultra_restricted, record.is_stranger].contains(&Some(true)),
-            is_deactivated: record.deleted == Some(true),
-            id,
-        })
-    }
-
-    fn add_conversation(
-        &mut self,
-        record: ConversationRecord,
-        root: &str,
-        kind: ConversationKind,
-    ) -> Result<(), Problem> {
-        let id = text::id(record.id, "id")?;
+        let members = record.members.into_iter().flatten().map(|member| text::id(Some(member), "members"));
+        let members: Vec<String> = members.collect::<Result<_, _>>()?;
+        let names = record.name.iter().filter(|name| !name.is_empty()).chain([&id]);
+        let directories: Vec<String> = names.map(|name| directory(root, name)).collect::<Result<_, _>>()?;
         let kind = match kind {
             _ if record.is_mpim == Some(true) => ConversationKind::Direct,
             ConversationKind::Public if record.is_private == Some(true) => ConversationKind::Private,
@@ -168,18 +168,23 @@ impl Lists<'_> {
                 created_us: record.created.and_then(seconds_to_us),
                 is_archived: record.is_archived == Some(true),
             });
-            self.reader.channels.push(Channel { id: id.clone(), ..Channel::default() });
+            self.reader.channels.push(Channel { id, ..Channel::default() });
+            self.roots.push(Vec::new());
+        }
+        if self.roots[position].last() != Some(&root) {
+            self.roots[position].push(root);
         }
         let (conversation, channel) = (&mut conversations[position], &mut self.reader.channels[position]);
         if conversation.kind == ConversationKind::Public {
             conversation.kind = kind;
         }
-        let (members, pins) = (record.members.unwrap_or_default(), record.pins.unwrap_or_default());
+        let pins = record.pins.unwrap_or_default();
         self.memberships += conversation.members.len() + members.len() + pins.len();
         Problem::check_limit(self.memberships, MAX_MEMBERSHIPS, "members and pins")?;
         for member in members {
-            let member = text::id(Some(member), "members")?;
-            self.catalogue.users.refer(&member, None)?;
+            // The lists lack the members who come from other organisations.
+            let is_partner = self.has_users && self.catalogue.users.listed(&member).is_none();
+            self.catalogue.users.refer(&member, None)?.is_guest |= is_partner;
             conversation.members.push(member);
         }
         for pin in pins {
@@ -189,12 +194,15 @@ impl Lists<'_> {
         }
         conversation.members.sort_unstable();
         conversation.members.dedup();
-        let mut names = record.name.into_iter().filter(|name| !name.is_empty()).chain([id]);
-        names.try_for_each(|name| self.claim_directory(root, &name, position))
+        for directory in directories {
+            if let Err(problem) = self.claim_directory(directory, position) {
+                self.catalogue.unusable.add(source, problem)?;
+            }
+        }
+        Ok(())
     }
 
-    fn claim_directory(&mut self, root: &str, name: &str, position: usize) -> Result<(), Problem> {
-        let directory = directory(root, name)?;
+    fn claim_directory(&mut self, directory: String, position: usize) -> Result<(), Problem> {
         let Some(&owner) = self.directories.get(&directory) else {
             self.directories.insert(directory.clone(), position);
             self.reader.channels[position].directories.push(directory);
@@ -207,18 +215,24 @@ impl Lists<'_> {
             return Ok(());
         }
         // Either choice could show a private channel's messages to the members of the other.
-        Err(Problem::Record(format!("two conversations are named {}", text::printable(name))))
+        let name = text::printable(&directory);
+        self.disputed.insert(directory);
+        Err(Problem::Record(format!("two conversations have the directory {name}, so its messages are left out")))
     }
 
-    /// `homes` has each conversation's workspace, and whether some users are not in that workspace.
-    fn finish_conversations(&mut self, homes: &[(&str, bool)]) {
-        let Catalogue { conversations, users, omitted, .. } = &mut *self.catalogue;
+    fn finish_conversations(&mut self, grid: Option<&Grid>) {
+        self.directories.retain(|directory, _| !self.disputed.contains(directory));
+        for channel in &mut self.reader.channels {
+            channel.directories.retain(|directory| !self.disputed.contains(directory));
+        }
+        let Catalogue { conversations, users, .. } = &mut *self.catalogue;
+        let mut restrictions = Vec::new();
         let mut uses: HashMap<String, usize> = HashMap::new();
         for channel in conversations.iter().filter(|conversation| conversation.kind != ConversationKind::Direct) {
             self.reader.channel_names.insert(channel.id.clone(), channel.name.clone());
             *uses.entry(channel.name.clone()).or_default() += 1;
         }
-        for (conversation, (root, is_restricted)) in conversations.iter_mut().zip(homes) {
+        for (conversation, roots) in conversations.iter_mut().zip(&self.roots) {
             conversation.owners.retain(|owner| conversation.members.binary_search(owner).is_ok());
             if conversation.kind == ConversationKind::Direct {
                 conversation.name = users.title(&conversation.members);
@@ -226,15 +240,20 @@ impl Lists<'_> {
                 conversation.owners.clear();
                 continue;
             }
-            if let Some(team) = root.strip_prefix(TEAMS)
+            if let Some(team) = roots[0].strip_prefix(TEAMS)
                 && uses[&conversation.name] > 1
             {
                 let name = format!("{} ({})", conversation.name, team.trim_end_matches('/'));
                 conversation.name = text::line(&name, MAX_NAME_BYTES);
             }
-            if *is_restricted && conversation.kind == ConversationKind::Public {
+            if conversation.kind != ConversationKind::Public {
+                continue;
+            }
+            if self.private_ids.contains(&conversation.id) {
                 conversation.kind = ConversationKind::Private;
-                omitted.record(omission::PUBLIC_ACCESS, 1, Some(&conversation.name));
+            } else if let Some(Err(outsider)) = grid.map(|grid| grid.check_open(roots, &conversation.members)) {
+                conversation.kind = ConversationKind::Private;
+                restrictions.push(Restriction { name: conversation.name.clone(), outsider });
             }
         }
         // Slack hides the name of a private channel from those who are not in it.
@@ -250,20 +269,27 @@ impl Lists<'_> {
             texts.dedup();
             conversation.topic = text::line(&texts.join(" · "), MAX_TOPIC_BYTES);
         }
+        restrictions.into_iter().for_each(|restriction| self.catalogue.note_restriction(restriction));
     }
 
-    fn report_unused_files(&mut self, container: &Container, teams: &BTreeSet<&str>) {
-        let mut unlisted = BTreeSet::new();
-        for path in container.under("").iter().map(|entry| container.name(entry)) {
+    fn report_unused_files(&mut self, container: &Container) {
+        let (omitted, mut unlisted) = (&mut self.catalogue.omitted, BTreeSet::new());
+        for entry in container.under("") {
+            let path = container.name(entry);
             let (directory, name) = split_path(path);
-            let is_root = directory.is_empty() || teams.contains(directory);
-            if path.starts_with(UPLOADS) || (is_root && is_list(name)) {
-                continue;
-            }
-            if !is_day(name) {
-                self.catalogue.omitted.record(omission::OTHER_FILES, 1, Some(path));
-            } else if !self.directories.contains_key(directory) && unlisted.insert(directory) {
-                self.catalogue.omitted.record(omission::UNLISTED_CONVERSATIONS, 1, Some(directory));
+            if !is_history(path) {
+                if slack_file_id(path).is_none() {
+                    omitted.record(omission::OTHER_FILES, 1, Some(path));
+                }
+            } else if is_day(name) && !self.directories.contains_key(directory) {
+                if unlisted.insert(directory) {
+                    omitted.record(omission::UNLISTED_CONVERSATIONS, 1, Some(directory));
+                }
+                // Damage to a file that is not imported does not stop the import.
+                let _ = json::split(container, entry, Layout::Array, &mut |_| {
+                    omitted.record(omission::UNLISTED_MESSAGES, 1, Some(directory));
+                    Ok(())
+                });
             }
         }
     }

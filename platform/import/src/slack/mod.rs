@@ -2,9 +2,11 @@
 //!
 //! An Enterprise Grid export repeats this layout under `teams/NAME/` for each workspace.
 
+mod grid;
 mod lists;
 mod records;
 mod timeline;
+mod user_lists;
 
 use std::collections::{HashMap, HashSet};
 use std::ops::ControlFlow;
@@ -20,9 +22,10 @@ use crate::export::Catalogue;
 use crate::files::{Download, Files};
 use crate::model::Omitted;
 use crate::post::{Origin, PostedFile, PostedPin};
+use crate::unusable::Unusable;
 use crate::users::Users;
 
-pub(crate) use self::lists::is_export;
+pub(crate) use self::lists::{expected_names, is_export, is_history};
 
 pub(crate) struct Reader {
     /// In the order of the catalogue's conversations.
@@ -51,13 +54,19 @@ impl Reader {
     pub(crate) fn read(
         &self,
         container: &Container,
-        users: &mut Users,
+        catalogue: &mut Catalogue,
         index: usize,
         composer: &mut Composer<'_>,
     ) -> Result<(), Error> {
         let channel = &self.channels[index];
-        let timeline = Timeline::load(container, channel, &self.bot_users, users, composer.omitted)?;
-        let names = References { users, channels: &self.channel_names, profiles: &timeline.profiles };
+        let mut repeated = Unusable::default();
+        let unusable = if catalogue.inspected.insert(index) { &mut catalogue.unusable } else { &mut repeated };
+        let users = &mut catalogue.users;
+        let timeline = Timeline::load(container, channel, &self.bot_users, users, composer.omitted, unusable)?;
+        for (user, time_us) in &timeline.departures {
+            catalogue.note_departure(index, user.clone(), *time_us);
+        }
+        let names = References { users: &catalogue.users, channels: &self.channel_names, profiles: &timeline.profiles };
         for versions in timeline.messages() {
             let post = timeline.latest(versions, composer.omitted).map_err(|problem| container.error(problem))?;
             let Some(mut post) = post else { continue };
@@ -78,18 +87,18 @@ impl Reader {
         files: &Files,
         each: &mut dyn FnMut(Download),
     ) -> Result<(), Error> {
-        let (mut ids, mut omitted) = (HashSet::new(), Omitted::default());
+        let (mut ids, mut omitted, mut unusable) = (HashSet::new(), Omitted::default(), Unusable::default());
         for channel in &self.channels {
-            let timeline = Timeline::load(container, channel, &self.bot_users, users, &mut omitted)?;
+            let timeline = Timeline::load(container, channel, &self.bot_users, users, &mut omitted, &mut unusable)?;
             for versions in timeline.messages() {
                 let post = timeline.latest(versions, &mut omitted).map_err(|problem| container.error(problem))?;
                 for PostedFile { name, origin } in post.into_iter().flat_map(|post| post.files) {
                     let name = name.unwrap_or_else(|| "file".to_owned());
                     if files.find(&name, &origin)?.is_none()
-                        && let Origin::Slack { id, url: Some(url), bytes } = origin
+                        && let Origin::Slack { id, url: Some(url), bytes, kind } = origin
                         && ids.insert(id.clone())
                     {
-                        each(Download { path: Path::new(&id).join(&name), id, name, url, bytes });
+                        each(Download { path: Path::new(&id).join(&name), id, name, url, bytes, kind });
                     }
                 }
             }

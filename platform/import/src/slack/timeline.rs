@@ -5,17 +5,20 @@
 
 use std::collections::HashMap;
 
+use serde::Deserialize;
 use serde_json::Value;
 
 use super::records::{Edit, FileRecord, MessageRecord, time_us};
 use super::{Channel, days};
 use crate::container::Container;
 use crate::error::{Error, Problem};
-use crate::json::{self, Layout};
-use crate::limits::{MAX_ID_BYTES, MAX_NAME_BYTES, MAX_POSTS};
+use crate::json::{self, Layout, Record};
+use crate::limits::{MAX_DEPARTURES, MAX_ID_BYTES, MAX_NAME_BYTES, MAX_POSTS};
 use crate::model::Omitted;
 use crate::post::{Origin, Post, PostedFile, PostedReaction};
 use crate::spool::{Key, Spool};
+use crate::stated::FileKind;
+use crate::unusable::Unusable;
 use crate::users::Users;
 use crate::{omission, text};
 
@@ -73,6 +76,8 @@ pub(super) struct Timeline {
     keys: Vec<Key>,
     /// The names of the authors who are not listed, by id.
     pub(super) profiles: HashMap<String, String>,
+    /// The users who left or were removed, and when, in microseconds UTC.
+    pub(super) departures: Vec<(String, i64)>,
 }
 
 impl Timeline {
@@ -82,10 +87,14 @@ impl Timeline {
         bot_users: &HashMap<String, String>,
         users: &mut Users,
         omitted: &mut Omitted,
+        unusable: &mut Unusable,
     ) -> Result<Self, Error> {
-        let mut loader = Loader { timeline: Self::default(), channel, bot_users, users, omitted };
+        let mut loader =
+            Loader { timeline: Self::default(), channel, bot_users, users, omitted, media_types: HashMap::new() };
         for day in channel.directories.iter().flat_map(|directory| days(container, directory)) {
-            json::split(container, day, Layout::Array, &mut |record| loader.add(MessageRecord::parse(record)?))?;
+            json::split(container, day, Layout::Array, &mut |record| {
+                loader.add(record).or_else(|problem| unusable.add(record, problem))
+            })?;
         }
         loader.timeline.keys.sort_unstable();
         Ok(loader.timeline)
@@ -133,10 +142,31 @@ struct Loader<'a> {
     bot_users: &'a HashMap<String, String>,
     users: &'a mut Users,
     omitted: &'a mut Omitted,
+    /// The media types of the current record's files, by id.
+    media_types: HashMap<String, String>,
+}
+
+/// The types of a message's files. They are read separately, so that an odd one does not cost the message.
+#[derive(Default, Deserialize)]
+struct FileTypes {
+    files: Option<Vec<Option<FileType>>>,
+    file: Option<FileType>,
+}
+
+#[derive(Deserialize)]
+struct FileType {
+    id: Option<String>,
+    mimetype: Option<String>,
 }
 
 impl Loader<'_> {
-    fn add(&mut self, mut record: MessageRecord) -> Result<(), Problem> {
+    fn add(&mut self, source: &Record<'_>) -> Result<(), Problem> {
+        let mut record = MessageRecord::parse(source.source()?)?;
+        let has_files = record.files.is_some() || record.file.is_some();
+        let FileTypes { files, file } =
+            if has_files { source.parse().unwrap_or_default() } else { FileTypes::default() };
+        let types = files.into_iter().flatten().chain([file]).flatten();
+        self.media_types = types.filter_map(|file| file.id.zip(file.mimetype)).collect();
         if let Some(kind) = record.kind.as_deref().filter(|kind| *kind != "message") {
             self.omitted.record(omission::UNKNOWN_RECORDS, 1, Some(kind));
             return Ok(());
@@ -186,6 +216,10 @@ impl Loader<'_> {
         let subtype = record.subtype.take().unwrap_or_default();
         if !CONTENT.contains(&subtype.as_str()) {
             let about_channel = subtype.strip_prefix("channel_").or(subtype.strip_prefix("group_"));
+            if about_channel == Some("leave") && self.timeline.departures.len() < MAX_DEPARTURES {
+                let user = text::id(record.user.clone(), "user").ok();
+                self.timeline.departures.extend(user.zip(record.ts.as_deref().and_then(time_us)));
+            }
             let is_call = CALLS.contains(&subtype.as_str());
             if is_call || NOTICES.contains(&subtype.as_str()) || CHANNEL_NOTICES.contains(&about_channel.unwrap_or(""))
             {
@@ -244,7 +278,7 @@ impl Loader<'_> {
             sender,
             blocks: record.blocks,
             attachments,
-            files: files.map(|file| posted_file(*file)).collect::<Result<_, _>>()?,
+            files: files.map(|file| posted_file(*file, &self.media_types)).collect::<Result<_, _>>()?,
             reactions,
         })
     }
@@ -290,7 +324,7 @@ fn is_preview(attachment: &Value) -> bool {
     (attachment["from_url"].is_string() || attachment["original_url"].is_string()) && attachment["is_share"] != true
 }
 
-fn posted_file(file: FileRecord) -> Result<PostedFile, Problem> {
+fn posted_file(file: FileRecord, media_types: &HashMap<String, String>) -> Result<PostedFile, Problem> {
     let name = [file.name, file.title].into_iter().flatten().find(|name| !name.trim().is_empty());
     let first = |urls: [Option<String>; 2]| urls.into_iter().flatten().find(|url| !url.is_empty());
     let is_external = file.is_external == Some(true) || file.mode.as_deref() == Some("external");
@@ -304,7 +338,9 @@ fn posted_file(file: FileRecord) -> Result<PostedFile, Problem> {
             return Err(Problem::UnsafePath(text::printable(&id)));
         }
         let url = first([file.url_private_download, file.url_private]);
-        Origin::Slack { id, url, bytes: file.size.and_then(|size| size.as_u64()) }
+        let media_type = media_types.get(&id).map_or("", String::as_str);
+        let kind = FileKind::of(&file.mode.unwrap_or_default(), media_type, name.as_deref().unwrap_or_default());
+        Origin::Slack { id, url, bytes: file.size.and_then(|size| size.as_u64()), kind }
     };
     Ok(PostedFile { name: name.as_deref().map(text::file_name), origin })
 }

@@ -10,7 +10,7 @@ use sha2::{Digest, Sha256};
 use zip::ZipWriter;
 use zip::write::SimpleFileOptions;
 
-use crate::{DAY, Fixture, assert_has, error, plain, read, stored};
+use crate::{Contents, DAY, Fixture, assert_has, error, plain, read, stored};
 
 /// The offsets of fields in an entry of a ZIP archive's index.
 const FLAGS: usize = 8;
@@ -142,7 +142,7 @@ fn false_sizes_and_overlapping_entries_are_refused() {
 }
 
 #[test]
-fn names_that_are_equal_in_any_spelling_are_refused() {
+fn names_that_are_equal_in_any_spelling_are_refused_if_contents_differ() {
     assert_has(&hello().file("launch\\2023-11-14.json", "[]").error(), &[DAY, "occurs twice"]);
     let fixture = hello().file("users.jsoX", "[]");
     let mut bytes = fixture.zip_bytes(stored());
@@ -185,4 +185,63 @@ fn something_else_is_not_an_export() {
     let fixture = Fixture::new().file("notes.txt", "Hello");
     assert_has(&fixture.error(), &["is not an export of Slack"]);
     assert_has(&error(&fixture.directory.path().join("absent.zip")), &["cannot be read"]);
+}
+
+/// Returns an archive in which each channel's directory has a name of raw bytes, and a message with the channel's name.
+fn with_raw_names(names: &[(&str, &[u8])], more_channels: &[&str]) -> Contents {
+    let all = names.iter().map(|(name, _)| name).chain(more_channels);
+    let channels = all.enumerate().map(|(id, name)| json!({ "id": format!("C{id}"), "name": name })).collect();
+    let mut fixture = Fixture::new().json("channels.json", channels);
+    let placeholder = |at: usize| ["@", "#", "~"][at].repeat(names[at].1.len());
+    for (at, (name, _)) in names.iter().enumerate() {
+        fixture = fixture.json(&format!("{}/2023-11-14.json", placeholder(at)), json!([plain(0, name)]));
+    }
+    let mut bytes = fixture.zip_bytes(stored());
+    for (at, (_, raw)) in names.iter().enumerate() {
+        for start in positions(&bytes, &(placeholder(at) + "/2023")) {
+            bytes[start..start + raw.len()].copy_from_slice(raw);
+        }
+    }
+    read(&fixture.write("export.zip", bytes), &Options::default()).unwrap()
+}
+
+#[test]
+fn names_in_windows_code_pages_find_their_channels() {
+    let names = [
+        ("büro", b"b\x81ro".as_slice()),                              // 437
+        ("indkøb", b"indk\x9bb".as_slice()),                          // 850
+        ("łódź", b"\x88\xa2d\xab".as_slice()),                        // 852
+        ("отдел", b"\xae\xe2\xa4\xa5\xab".as_slice()),                // 866
+        ("ソフト表", b"\x83\x5c\x83t\x83g\x95\x5c".as_slice()),       // 932
+        ("销售部门", b"\xcf\xfa\xca\xdb\xb2\xbf\xc3\xc5".as_slice()), // 936
+        ("영업팀", b"\xbf\xb5\xbe\xf7\xc6\xc0".as_slice()),           // 949
+        ("功能", b"\xa5\x5c\xaf\xe0".as_slice()),                     // 950
+        ("indkøb", b"indk\xf8b".as_slice()),                          // 1252
+        ("מכירות", b"\x8e\x8b\x89\x98\x85\x9a".as_slice()),           // 862
+        ("営業", "σû╢µÑ¡".as_bytes()),                                // UTF-8 that was read as 437
+    ];
+    for name in names {
+        let contents = with_raw_names(&[name], &[]);
+        assert_eq!((contents.texts(), contents.counts()), (vec![name.0], vec![]));
+    }
+    let mixed = [names[1], names[3], names[4]];
+    let texts: Vec<_> = with_raw_names(&mixed, &[]).messages.into_iter().map(|mut it| it.remove(0).text).collect();
+    assert_eq!(texts, mixed.map(|(name, _)| name));
+}
+
+#[test]
+fn name_that_fits_two_channels_is_given_to_neither() {
+    let contents = with_raw_names(&[("hr-á", b"hr-\xa0")], &["hr-\u{430}"]);
+    assert_eq!((contents.messages.concat(), contents.omitted.count("unlisted_messages")), (vec![], 1));
+}
+
+#[test]
+fn identical_entries_count_as_one() {
+    let fixture = hello().json("launch/2023-11-14.jsoX", json!([plain(0, "Hello")]));
+    let mut bytes = fixture.zip_bytes(stored());
+    for at in positions(&bytes, "jsoX") {
+        bytes[at + 3] = b'n';
+    }
+    let contents = read(&fixture.write("export.zip", bytes), &Options::default()).unwrap();
+    assert_eq!((contents.texts(), contents.counts()), (vec!["Hello"], vec![]));
 }

@@ -17,6 +17,7 @@ fn byte_order_mark_and_lone_surrogates_are_accepted() {
 fn null_counts_as_absent() {
     let nulls = json!({ "subtype": null, "files": [null], "reactions": null, "edited": null, "thread_ts": null });
     assert_eq!(Fixture::slack(json!([message(0, "Hello", nulls)])).read().texts(), ["Hello"]);
+    assert_eq!(day("null\n").file("dms.json", "null").read().messages, [[]]);
 }
 
 #[test]
@@ -27,12 +28,11 @@ fn malformed_file_is_reported_with_its_line() {
         (format!("[\n{good},\n{{\"text\":\n\"a"), "line 3: is damaged (it ends too early)"),
         (format!("[\n{good}\n"), "ends too early"),
         (good.to_string(), "line 1: the file must be one JSON array of objects"),
-        (format!("[{good},\n\n7]"), "line 3: the file must be one JSON array"),
+        (format!("[{good},\n\n}}]"), "line 3: the file must be one JSON array"),
+        ("nul".to_owned(), "ends too early"),
         (format!("[{good},]"), "must be one JSON array"),
         (format!("[{good}{good}]"), "must be one JSON array"),
         ("[][]".to_owned(), "must be one JSON array"),
-        ("[\n{\"text\" 1}]".to_owned(), "line 2: the JSON is invalid"),
-        (r#"[{"user":"U1","user":"U2"}]"#.to_owned(), "duplicate field `user`"),
     ] {
         assert_has(&day(content).error(), &[DAY, expected]);
     }
@@ -40,27 +40,27 @@ fn malformed_file_is_reported_with_its_line() {
 
 #[test]
 fn wrong_type_is_reported_without_its_value() {
-    let error = Fixture::slack(json!([message(0, "", json!({ "files": "secret, expected xoxe-1" }))])).error();
-    assert_has(&error, &[DAY, "line 1: a value must be a list at byte", "correct or remove this record"]);
+    let error = Fixture::slack(json!([message(0, "", json!({ "files": "secret, expected xoxe-1" }))])).unusable();
+    assert_has(&error, &[DAY, "line 1, record 1 at byte", "a value must be a list"]);
     assert!(!error.contains("secret"), "{error}");
-    assert_has(&day(r#"[{"ts":1700000000.0001}]"#).error(), &["must be a string"]);
+    assert_has(&day(r#"[{"ts":1700000000.0001}]"#).unusable(), &["must be a string"]);
 }
 
 #[test]
 fn other_encodings_are_refused() {
-    assert_has(&day(b"[{\"ignored\":\"\xe9\"}]").error(), &[DAY, "not valid UTF-8"]);
+    assert_has(&day(b"[{\"ignored\":\"\xe9\"}]").unusable(), &[DAY, "not valid UTF-8"]);
     assert_has(&day(b"\xff\xfe[\0]\0").error(), &[DAY, "not valid UTF-8"]);
 }
 
 #[test]
-fn oversized_records_are_refused_before_parsing() {
+fn oversized_records_are_not_parsed() {
     for (value, expected) in [
-        ("[".repeat(100_000), "more than 64 levels of nesting"),
+        ("[".repeat(100_000) + &"]".repeat(100_000), "more than 64 levels of nesting"),
         (format!("[{}{{}}]", "{},".repeat(200_000)), "more than 200000 objects and arrays"),
         (format!("[{}0]", "0,".repeat(1_000_001)), "more than 1000000 values"),
-        (format!("\"{}\"", "a".repeat(32 << 20)), "more than 33554432 bytes in one record"),
+        (format!("\"{}\"", "a".repeat(32 << 20)), "more than 33554432 bytes"),
     ] {
-        assert_has(&day(format!("[{{\"blocks\":{value}}}]")).error(), &[DAY, expected]);
+        assert_has(&day(format!("[{{\"blocks\":{value}}}]")).unusable(), &[DAY, expected]);
     }
 }
 
@@ -71,18 +71,18 @@ fn deepest_nesting_is_read() {
 }
 
 #[test]
-fn absurd_times_are_refused() {
+fn absurd_times_are_unusable() {
     for ts in ["", "0", "-1.5", "NaN", "1e9", "1.0000001", "4102444800", "1700000000000", "99999999999999999999.0"] {
-        let error = Fixture::slack(json!([message(0, "Hello", json!({ "ts": ts }))])).error();
+        let error = Fixture::slack(json!([message(0, "Hello", json!({ "ts": ts }))])).unusable();
         assert_has(&error, &[DAY, "`ts` must be a time between 1970 and 2100"]);
     }
 }
 
 #[test]
-fn unsafe_ids_are_refused() {
+fn unsafe_ids_are_unusable() {
     for user in ["U\u{1b}[0m", "xoxe-1", &"U".repeat(129)] {
         assert_has(
-            &Fixture::slack(json!([message(0, "Hello", json!({ "user": user }))])).error(),
+            &Fixture::slack(json!([message(0, "Hello", json!({ "user": user }))])).unusable(),
             &[DAY, "`user` must"],
         );
     }

@@ -1,5 +1,6 @@
 //! Tests the readers through the public API, with exports that the tests write.
 
+mod access;
 mod containers;
 mod files;
 mod json;
@@ -7,6 +8,7 @@ mod limits;
 mod mattermost;
 mod slack;
 mod slack_lists;
+mod unusable;
 
 use std::fs;
 use std::io::{Cursor, Write};
@@ -84,6 +86,17 @@ impl Fixture {
 
     fn read(&self) -> Contents {
         read(&self.zipped(), &Options::default()).unwrap()
+    }
+
+    /// Returns the unusable records as `PLACE: REASON`, after checking that they are safe to print.
+    fn unusable(&self) -> String {
+        let contents = read(&self.write("export.zip", self.zip_bytes(stored())), &Options::default()).unwrap();
+        let all = contents.export.unusable().0.iter();
+        let listed: Vec<_> =
+            all.flat_map(|it| it.places.iter().map(move |place| format!("{place}: {}", it.reason))).collect();
+        let listed = listed.join(" | ");
+        assert!(!listed.contains(char::is_control) && !listed.contains("xox"), "{listed:?}");
+        listed
     }
 
     fn error(&self) -> String {

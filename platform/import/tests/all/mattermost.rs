@@ -5,24 +5,24 @@ use crate::{Contents, Fixture, assert_has, merged, read};
 
 const START_MS: i64 = 1_700_000_000_000;
 
-fn line(kind: &str, record: Value) -> Value {
+pub(crate) fn line(kind: &str, record: Value) -> Value {
     json!({ "type": kind, kind: record })
 }
 
-fn export(lines: impl IntoIterator<Item = Value>) -> Fixture {
+pub(crate) fn export(lines: impl IntoIterator<Item = Value>) -> Fixture {
     let lines = [line("version", json!(1))].into_iter().chain(lines).map(|line| line.to_string() + "\n");
     Fixture::new().file("import.jsonl", lines.collect::<String>())
 }
 
-fn channel(team: &str, name: &str, fields: Value) -> Value {
+pub(crate) fn channel(team: &str, name: &str, fields: Value) -> Value {
     line("channel", merged(json!({ "team": team, "name": name, "type": "O" }), fields))
 }
 
-fn reply(after_ms: i64, user: &str, text: &str) -> Value {
+pub(crate) fn reply(after_ms: i64, user: &str, text: &str) -> Value {
     json!({ "user": user, "message": text, "create_at": START_MS + after_ms })
 }
 
-fn post(after_ms: i64, user: &str, text: &str, fields: Value) -> Value {
+pub(crate) fn post(after_ms: i64, user: &str, text: &str, fields: Value) -> Value {
     line("post", merged(merged(reply(after_ms, user, text), json!({ "team": "acme", "channel": "launch" })), fields))
 }
 
@@ -189,7 +189,11 @@ fn lines_that_are_not_history_are_counted() {
 fn attachments_are_under_data_in_every_container() {
     let attachments = json!([{ "path": "2023/a.txt" }, { "path": "2023/b.txt" }]);
     let fixture = export([post(0, "mia", "", json!({ "attachments": attachments }))]).file("data/2023/a.txt", "abc");
-    for path in [fixture.zipped(), fixture.unpacked(), fixture.unpacked().join("import.jsonl")] {
+    let mut renamed = export([]);
+    renamed.files =
+        fixture.files.iter().map(|(name, it)| (name.replace("import.jsonl", "export.json"), it.clone())).collect();
+    let single_files = [fixture.unpacked().join("import.jsonl"), renamed.unpacked().join("export.json")];
+    for path in [fixture.zipped(), fixture.unpacked(), renamed.zipped()].into_iter().chain(single_files) {
         let contents = read(&path, &Options::default()).unwrap();
         assert_eq!(
             (contents.texts(), contents.counts()),
@@ -200,7 +204,7 @@ fn attachments_are_under_data_in_every_container() {
 }
 
 #[test]
-fn bad_lines_are_refused_with_their_number() {
+fn bad_lines_are_listed_with_their_number() {
     let with = |fields| post(0, "mia", "a", fields);
     for (bad, expected) in [
         (with(json!({ "attachments": [{ "path": "../import.jsonl" }] })), "leads outside the export"),
@@ -211,13 +215,13 @@ fn bad_lines_are_refused_with_their_number() {
         (with(json!({ "user": null })), "`user` must be"),
         (with(json!({ "replies": [{ "replies": [{}] }] })), "a reply must not have"),
         (line("direct_post", reply(0, "mia", "a")), "must have members"),
-        (line("version", json!(2)), "only version 1"),
         (json!({ "type": "post" }), "the line has no `post`"),
         (json!([]), "each line must be a JSON object"),
     ] {
-        assert_has(&export([bad]).error(), &["import.jsonl, line 2: ", expected]);
+        assert_has(&export([bad]).unusable(), &["import.jsonl, line 2", expected]);
     }
+    assert_has(&export([line("version", json!(2))]).error(), &["line 2: only version 1"]);
     let file = |content: &str| Fixture::new().file("import.jsonl", content).error();
-    assert_has(&file("\n{\"type\":\n\"post\"}"), &["line 2: the line ends inside its JSON"]);
+    assert_has(&file("\n{\"type\":"), &["line 2: is damaged (it ends too early)"]);
     assert_has(&file(""), &["is not an export"]);
 }

@@ -75,21 +75,40 @@ fn unused_files_are_reported() {
     let contents = Fixture::slack(json!([]))
         .file("canvases.json", "[]")
         .file("launch/canvas.json", "?")
-        .file("secret/2023-11-14.json", "[]")
-        .file("secret/2023-11-15.json", "[]")
+        .file("secret/2023-11-14.json", "[{},{}]")
+        .file("secret/2023-11-15.json", "[{},{")
         .read();
-    assert_eq!(contents.counts(), [("other_files", 2), ("unlisted_conversations", 1)]);
+    assert_eq!(contents.counts(), [("other_files", 2), ("unlisted_conversations", 1), ("unlisted_messages", 3)]);
     assert_eq!(contents.omitted.0["unlisted_conversations"].examples, ["secret/"]);
 }
 
 #[test]
-fn channel_names_that_are_paths_or_ambiguous_are_refused() {
+fn channel_names_that_are_paths_or_ambiguous_are_unusable() {
     for name in ["..", "../up", "/etc", "a/b", "a\\b", "."] {
         let fixture = Fixture::slack(json!([])).json("groups.json", json!([{ "id": "G1", "name": name }]));
-        assert_has(&fixture.error(), &["groups.json, line 1", "leads outside the export"]);
+        assert_has(&fixture.unusable(), &["groups.json, line 1", "leads outside the export"]);
     }
-    let fixture = Fixture::slack(json!([])).json("groups.json", json!([{ "id": "G1", "name": "launch" }]));
-    assert_has(&fixture.error(), &["groups.json", "two conversations are named launch"]);
+    for (members, expected) in [(json!([]), "two conversations have the directory launch/"), (json!(7), "a list")] {
+        let namesake = json!([{ "id": "G1", "name": "launch", "members": members }]);
+        let fixture = Fixture::slack(json!([plain(0, "Whose?")])).json("groups.json", namesake);
+        assert_has(&fixture.unusable(), &["groups.json", expected]);
+        let contents = fixture.read();
+        assert_eq!((contents.messages.concat(), contents.omitted.count("unlisted_messages")), (vec![], 1));
+    }
+}
+
+#[test]
+fn members_from_other_organisations_are_guests() {
+    let users = json!([
+        { "id": "U1", "team_id": "T1", "is_primary_owner": true },
+        { "id": "U2", "team_id": "T1" },
+        { "id": "U3", "team_id": "T2" },
+        { "id": "U4", "team_id": "T3", "enterprise_user": { "enterprise_id": "E3" } },
+    ]);
+    let channels = json!([{ "id": "C1", "name": "launch", "members": ["U1", "U5"] }]);
+    let users = Fixture::new().json("users.json", users).json("channels.json", channels).read().export.users();
+    assert_eq!(users.iter().map(|user| user.is_guest).collect::<Vec<_>>(), [false, false, true, true, true]);
+    assert_eq!(users.iter().filter(|user| user.is_admin).count(), 1);
 }
 
 #[test]

@@ -188,6 +188,9 @@ fn check_export(path: &Path, content: &[u8]) -> Verdict {
     }
     omitted.merge(export.omitted());
     omitted.0.values().flat_map(|omission| &omission.examples).try_for_each(|example| check_printable(example))?;
+    for records in &export.unusable().0 {
+        records.places.iter().chain([&records.reason]).try_for_each(|text| check_printable(text))?;
+    }
     let users = export.users();
     #[cfg(feature = "server")]
     check_fields(&users, export.conversations(), &messages)?;

@@ -188,6 +188,10 @@ impl Plan {
         let mut admissions = Vec::new();
         for (position, Participant { person, mut role, is_silent }) in known {
             let row = read::membership(rows, self.room, person)?;
+            // An importer lists users in this way to learn who would read history that they could not in the source.
+            if role.is_none() && is_silent && row.as_ref().is_some_and(Member::is_current) {
+                self.refused.push((position, Refusal::AlreadyMember));
+            }
             if row.as_ref().is_some_and(Member::was_admitted) {
                 continue;
             }

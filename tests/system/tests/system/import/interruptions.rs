@@ -63,3 +63,45 @@ async fn interrupted_import_continues_without_duplicates() {
     let recorded = json!({"name": "messages", "count": MESSAGES.to_string()});
     assert!(listed["imported"].as_array().unwrap().contains(&recorded), "{listed}");
 }
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn killed_runs_leave_no_uploads_behind() {
+    let (cluster, export) = (Cluster::start(&SMALL_CLUSTER), ExportDir::slack());
+    let mut day = Vec::new();
+    for number in 0..4 {
+        let ids: Vec<String> = (0..10).map(|file| format!("F{number}{file}")).collect();
+        ids.iter().for_each(|id| export.write(&format!("__uploads/{id}/a.txt"), id.as_bytes()));
+        let mut message = slack_message("UCARL", number, "Files");
+        message["files"] = ids.iter().map(|id| json!({"id": id, "name": "a.txt"})).collect();
+        day.push(message);
+    }
+    export.write_json("ops/2020-09-13.json", &json!(day));
+    let (path, temporary) = (export.path(), tempfile::tempdir().unwrap());
+    request_and_approve(&cluster, &[&path]);
+    let command = || {
+        let mut command = cluster.command("alice", 0, &["import", &path]);
+        command.env("TMPDIR", temporary.path()).stdout(Stdio::null());
+        command
+    };
+    let journaled = || {
+        let journals = std::fs::read_dir(temporary.path()).unwrap().flatten();
+        let text: String = journals.flat_map(|journal| std::fs::read_to_string(journal.path())).collect();
+        text.lines().map(str::to_owned).collect::<Vec<_>>()
+    };
+
+    let (mut run, deadline) = (command().spawn().unwrap(), Instant::now() + TEST_TIMEOUT);
+    while !(2..6).contains(&journaled().len()) {
+        assert!(Instant::now() < deadline && run.try_wait().unwrap().is_none(), "no upload was seen in progress");
+        tokio::time::sleep(Duration::from_millis(1)).await;
+    }
+    run.kill().unwrap();
+    run.wait().unwrap();
+    let abandoned = journaled();
+
+    assert!(command().status().unwrap().success());
+    assert_eq!(std::fs::read_dir(temporary.path()).unwrap().count(), 0);
+    let operator = client(&cluster, "alice").await;
+    for upload in abandoned {
+        assert!(operator.cancel_upload(&upload).await.is_err(), "the second run has cancelled it");
+    }
+}

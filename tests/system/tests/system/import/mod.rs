@@ -1,5 +1,6 @@
 //! `hansard import`, with small exports that the tests write.
 
+mod access;
 mod fetch;
 pub(crate) mod fixtures;
 mod interruptions;
