@@ -7,7 +7,7 @@ use crate::json::Record;
 use crate::model::Omitted;
 use crate::omission;
 
-/// The most reasons that are told apart. Records with further reasons are listed together.
+/// The most reasons that are distinguished. Records with further reasons are listed together.
 const MAX_REASONS: usize = 100;
 /// The most places for one reason. A frequent reason therefore hides no other.
 const MAX_PLACES: usize = 1_000;

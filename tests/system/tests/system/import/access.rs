@@ -1,4 +1,4 @@
-//! The two exports of a cut-over, between which access has changed, and an export with unusable records.
+//! Two exports between which access has changed, and an export with unusable records.
 
 use hansard_client::v1::Role;
 use serde_json::json;
@@ -65,7 +65,10 @@ async fn later_export_adds_no_history_until_access_is_corrected() {
 async fn check_and_request_show_omissions_and_changes_of_access() {
     let (cluster, export) = (Cluster::start(&SMALL_CLUSTER), ExportDir::slack());
     create_accounts(&cluster, &["ann", "bob"]);
-    let user = |id: &str, name: &str| json!({"id": id, "is_restricted": name == "ann", "profile": {"email": format!("{name}@example.com")}});
+    let user = |id: &str, name: &str| {
+        let profile = json!({"email": format!("{name}@example.com")});
+        json!({"id": id, "is_restricted": name == "ann", "profile": profile})
+    };
     export.write_json("users.json", &json!([user("UANN", "ann"), user("UBOB", "bob")]));
     export.write_json("ops/2020-09-13.json", &json!([slack_message("UBOB", 0, "Hello")]));
     let path = export.path();

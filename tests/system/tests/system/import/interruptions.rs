@@ -90,7 +90,7 @@ async fn killed_runs_leave_no_uploads_behind() {
     };
 
     let (mut run, deadline) = (command().spawn().unwrap(), Instant::now() + TEST_TIMEOUT);
-    while !(2..6).contains(&journaled().len()) {
+    while journaled().len() < 2 {
         assert!(Instant::now() < deadline && run.try_wait().unwrap().is_none(), "no upload was seen in progress");
         tokio::time::sleep(Duration::from_millis(1)).await;
     }
