@@ -37,8 +37,9 @@ def quick_start_posts_an_alert(room: Room) -> None:
 
 
 def curl_posts_in_three_spellings(room: Room) -> None:
-    assert shell(recipe("curl", "sh"), HOOK=room.create_hook("cron")) == "okokok"
-    assert room.texts() == ["Backup finished", "Backup & restore finished", "Backup is 100% done"], room.texts()
+    assert shell(recipe("curl", "sh"), HOOK=room.create_hook("cron")) == "okokokok"
+    expected = ["Backup finished", "Backup & restore finished", "Backup is 100% done", "Backup verified"]
+    assert room.texts() == expected, room.texts()
 
 
 def curl_retry_with_a_delivery_id_posts_once(room: Room) -> None:

@@ -4,7 +4,7 @@ use std::collections::HashSet;
 use std::ops::ControlFlow;
 
 use hansard_slack::Names;
-use hansard_slack::history::{self, Markup, Note, Parts};
+use hansard_slack::history::{self, Converted, Markup, Note, Parts};
 use sha2::{Digest, Sha256};
 
 use crate::error::Error;
@@ -91,8 +91,9 @@ impl Composer<'_> {
             sender: post.sender.as_deref(),
             notes,
         };
-        let (text, is_truncated) = history::convert(&parts, names, MAX_CONVERTED_BYTES);
-        self.omitted.record(omission::TRUNCATED_TEXTS, is_truncated.into(), None);
+        let Converted { text, truncated, unknown_type } = history::convert(&parts, names, MAX_CONVERTED_BYTES);
+        self.omitted.record(omission::TRUNCATED_TEXTS, truncated.into(), None);
+        self.omitted.record(omission::UNKNOWN_FORMATTING, unknown_type.is_some().into(), unknown_type.as_deref());
         // This follows the conversion, which can join the parts of a token.
         text::without_tokens(&text).trim_end().to_owned()
     }

@@ -133,16 +133,19 @@ fn split_long(mut rest: &str) -> Vec<String> {
     while !rest.is_empty() {
         let mut part = if parts.is_empty() { String::new() } else { format!("{CONTINUED}\n\n") };
         part.extend(fence.into_iter().flat_map(|fence| [fence, "\n"]));
+        // The previous part may have ended inside a line of quoted code.
+        part.extend(fence.map(quote_marks).filter(|marks| !rest.starts_with(marks)));
         let (piece, after) = split_once(rest, MAX_TEXT_BYTES - part.len() - MAX_FENCE_BYTES - 1);
-        for line in piece.lines().filter(|line| line.starts_with("```") && line.len() <= MAX_FENCE_BYTES) {
+        for line in piece.lines().filter(|line| line.len() <= MAX_FENCE_BYTES) {
+            let Some(info) = line[quote_marks(line).len()..].strip_prefix("```") else { continue };
             fence = match fence {
-                None if !line.trim_start_matches('`').contains('`') => Some(line),
-                Some(open) if line != backticks(open) => Some(open),
+                None if !info.trim_start_matches('`').contains('`') => Some(line),
+                Some(open) if line != closing_fence(open) => Some(open),
                 _ => None,
             };
         }
         part.push_str(piece);
-        part.extend(fence.into_iter().flat_map(|fence| ["\n", backticks(fence)]));
+        part.extend(fence.into_iter().flat_map(|fence| ["\n", closing_fence(fence)]));
         if !piece.trim().is_empty() {
             parts.push(part);
         }
@@ -151,8 +154,14 @@ fn split_long(mut rest: &str) -> Vec<String> {
     parts
 }
 
-fn backticks(fence: &str) -> &str {
-    &fence[..fence.len() - fence.trim_start_matches('`').len()]
+fn quote_marks(line: &str) -> &str {
+    let rest = line.trim_start_matches('>').strip_prefix(' ').filter(|_| line.starts_with('>'));
+    &line[..line.len() - rest.unwrap_or(line).len()]
+}
+
+/// Returns the first line of a code block without its language.
+fn closing_fence(fence: &str) -> &str {
+    fence.trim_end_matches(|c| c != '`')
 }
 
 /// Splits off at most `max_bytes`, at the end of a line or a word if one is near.

@@ -4,7 +4,7 @@ use serde_json::Value;
 
 use crate::document::{Document, Span, is_blank, joined};
 use crate::mrkdwn::{self, Syntax};
-use crate::{blocks, emoji, json};
+use crate::{blocks, emoji, json, summary, unknown};
 
 /// The fields of an attachment that a message does not have.
 const OWN_FIELDS: [&str; 13] = [
@@ -21,6 +21,16 @@ const OWN_FIELDS: [&str; 13] = [
     "pretext",
     "title",
     "title_link",
+];
+
+/// The fields with the address of something that Slack embeds, and the label of each.
+const LINKS: [(&str, &str); 6] = [
+    ("image_url", "Image"),
+    ("thumb_url", "Thumbnail"),
+    ("video_url", "Video"),
+    ("audio_url", "Audio"),
+    ("from_url", "Original"),
+    ("original_url", "Original"),
 ];
 
 /// Whether a body is itself an attachment. Without `text`, an unknown field suggests another format that happens to
@@ -43,6 +53,7 @@ pub(crate) fn convert(attachment: &Value, document: &mut Document<'_>) {
         Some(parts) if !parts.is_empty() && !parts.iter().any(|listed| listed == part) => Syntax::Links,
         _ => Syntax::Either,
     };
+    let outer_size = document.size();
     mrkdwn::add(&attachment["pretext"], syntax("pretext"), document);
     document.marker = emoji::circle(json::string(&attachment["color"]));
     let start = document.size();
@@ -51,19 +62,67 @@ pub(crate) fn convert(attachment: &Value, document: &mut Document<'_>) {
     let author_style = if is_blank(&title) { Span::bold } else { Span::italic };
     document.line(title.into_iter().map(Span::bold).collect());
     document.line(author.into_iter().map(author_style).collect());
-    mrkdwn::add(&attachment["text"], syntax("text"), document);
-    blocks::convert(&attachment["blocks"], document);
+    match attachment["message_blocks"][0]["message"]["blocks"].as_array() {
+        // A forwarded message has its text and its blocks here.
+        Some(blocks) => summary::convert(&[(&attachment["text"], syntax("text"))], blocks, false, document),
+        None => mrkdwn::add(&attachment["text"], syntax("text"), document),
+    }
+    blocks::convert(json::items(&attachment["blocks"]), document);
     add_fields(&attachment["fields"], syntax("fields"), document);
     if document.size() == start {
         mrkdwn::add(&attachment["fallback"], Syntax::Links, document);
     }
-    let image = json::text(&attachment["image_url"]).map(|url| blocks::image("", &url));
-    let buttons = json::items(&attachment["actions"]).iter().map(|action| blocks::button(action, document));
-    let links = joined(image.into_iter().chain(buttons));
+    let links = links(attachment, document);
     document.line(links);
-    let footer = mrkdwn::spans(&attachment["footer"], Syntax::Links, document);
-    document.footer(vec![footer.into_iter().map(Span::italic).collect()]);
+    let footer = ["service_name", "footer"].map(|name| mrkdwn::spans(&attachment[name], Syntax::Links, document));
+    document.footer(footer.map(|part| part.into_iter().map(Span::italic).collect()).into());
+    // Without other content, the whole body is shown as JSON instead.
+    if document.size() == outer_size && outer_size > 0 {
+        unknown::add_fields(attachment, &["color", "mrkdwn_in", "ts", "author_icon", "footer_icon"], document);
+    }
+    document.show_hidden_links();
     document.marker = None;
+    for nested in json::items(&attachment["attachments"]) {
+        convert(nested, document);
+    }
+}
+
+/// Adds the Markdown that Mattermost shows in a side panel.
+pub(crate) fn add_card(card: &Value, document: &mut Document<'_>) {
+    if !json::is_blank(card) {
+        document.end_paragraph();
+        mrkdwn::add(card, Syntax::Markdown, document);
+        document.show_hidden_links();
+    }
+}
+
+/// Returns the line with an attachment's media, files, buttons and menus.
+fn links(attachment: &Value, document: &mut Document<'_>) -> Vec<Span> {
+    let (mut parts, mut urls) = (Vec::new(), vec![json::string(&attachment["title_link"])]);
+    for (name, label) in LINKS {
+        let url = json::string(&attachment[name]);
+        if !url.trim().is_empty() && !urls.contains(&url) {
+            urls.push(url);
+            parts.push(vec![Span::link(label, url)]);
+        }
+    }
+    for file in json::items(&attachment["files"]) {
+        let first = |names: [&str; 2]| names.into_iter().find_map(|name| json::text(&file[name])).unwrap_or_default();
+        parts.push(vec![Span::link(
+            &format!("File: {}", first(["name", "title"])),
+            &first(["permalink", "url_private"]),
+        )]);
+    }
+    for action in json::items(&attachment["actions"]) {
+        parts.push(blocks::button(action, document));
+        let groups = json::items(&action["option_groups"])
+            .iter()
+            .flat_map(|group| [group].into_iter().chain(json::items(&group["options"])));
+        parts.extend(
+            json::items(&action["options"]).iter().chain(groups).map(|option| blocks::button(option, document)),
+        );
+    }
+    joined(parts)
 }
 
 /// Parses a title or a name, which is one link if it has a URL.

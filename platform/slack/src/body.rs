@@ -1,16 +1,16 @@
 //! Decodes a request body into JSON, and repairs the mistakes that scripts commonly make.
 
-use std::borrow::Cow;
-
 use percent_encoding::percent_decode_str;
 use serde_json::{Map, Value, json};
 
-use crate::Error;
+use crate::{Error, encoding};
 
 /// The deepest nesting that is kept. It bounds the recursion of everything that reads the value.
 const MAX_DEPTH: usize = 32;
 /// The most objects and arrays that are kept. An object takes hundreds of bytes of memory, however short its source.
 const MAX_CONTAINERS: usize = 16_384;
+/// The field with the names of the files in a multipart form, which a webhook cannot post.
+pub(crate) const OMITTED_FILES: &str = "hansard_omitted_files";
 
 pub(crate) struct Body {
     pub(crate) value: Value,
@@ -19,7 +19,7 @@ pub(crate) struct Body {
 }
 
 pub(crate) fn decode(bytes: &[u8], plain_text: bool) -> Result<Body, Error> {
-    let text = characters(bytes);
+    let text = encoding::characters(bytes, "")?;
     let text = text.trim_start_matches('\u{feff}').trim();
     if text.is_empty() {
         return Err(Error::Empty);
@@ -29,8 +29,8 @@ pub(crate) fn decode(bytes: &[u8], plain_text: bool) -> Result<Body, Error> {
         _ if plain_text => Body { value: json!({ "text": text }), truncated: false },
         _ => read_form(text).ok_or(Error::Unreadable)?,
     };
-    // Forms carry these lists as JSON in a string, and some senders do the same in JSON.
-    for name in ["attachments", "blocks"] {
+    // Forms carry these fields as JSON in a string, and some senders do the same in JSON.
+    for name in ["attachments", "blocks", "props"] {
         if let Some(field) = body.value.get_mut(name)
             && let Some(inner) = field.as_str().and_then(read_json)
         {
@@ -39,17 +39,6 @@ pub(crate) fn decode(bytes: &[u8], plain_text: bool) -> Result<Body, Error> {
         }
     }
     Ok(body)
-}
-
-/// Decodes UTF-8, or the UTF-16 with a byte order mark that Windows PowerShell writes to files.
-fn characters(bytes: &[u8]) -> Cow<'_, str> {
-    let unit: fn([u8; 2]) -> u16 = match bytes {
-        [0xff, 0xfe, ..] => u16::from_le_bytes,
-        [0xfe, 0xff, ..] => u16::from_be_bytes,
-        _ => return String::from_utf8_lossy(bytes),
-    };
-    let units: Vec<u16> = bytes.as_chunks().0.iter().copied().map(unit).collect();
-    Cow::Owned(String::from_utf16_lossy(&units))
 }
 
 fn read_form(text: &str) -> Option<Body> {
@@ -70,7 +59,11 @@ fn read_form(text: &str) -> Option<Body> {
         return Some(Body { value: Value::Null, truncated: false });
     }
     // `curl -d` does not encode its argument, so an ampersand in the JSON splits the field.
-    read_json(payload).or_else(|| read_json(text.strip_prefix("payload=")?))
+    let mut body = read_json(payload).or_else(|| read_json(text.strip_prefix("payload=")?))?;
+    if let Some(object) = body.value.as_object_mut() {
+        object.extend(fields.remove_entry(OMITTED_FILES));
+    }
+    Some(body)
 }
 
 fn form_value(encoded: &str) -> String {

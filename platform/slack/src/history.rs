@@ -5,8 +5,8 @@ use std::borrow::Cow;
 use serde_json::Value;
 
 use crate::document::{Document, Role, Span};
-use crate::mrkdwn::{self, Syntax};
-use crate::{Names, Options, attachments, blocks, inline, markdown};
+use crate::mrkdwn::Syntax;
+use crate::{Names, Options, attachments, inline, markdown, summary};
 
 /// The syntax of a message's text.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -31,7 +31,7 @@ pub struct Note {
 pub struct Parts<'a> {
     pub markup: Markup,
     pub text: &'a str,
-    /// Block Kit blocks, which replace the text unless one has an unknown type.
+    /// Block Kit blocks. Next to them, only the sentences of the text that they lack are kept.
     pub blocks: &'a [Value],
     pub attachments: &'a [Value],
     /// The name under which an integration posted the message.
@@ -39,20 +39,26 @@ pub struct Parts<'a> {
     pub notes: &'a [Note],
 }
 
-/// Returns a message in Hansard's Markdown, and whether it was truncated to `max_bytes`. It may be empty.
-pub fn convert(parts: &Parts<'_>, names: &dyn Names, max_bytes: usize) -> (String, bool) {
+/// A converted message.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Converted {
+    /// The text, in Hansard's Markdown. It may be empty.
+    pub text: String,
+    pub truncated: bool,
+    /// The type of the first block or element that kept its texts and addresses, but not its form.
+    pub unknown_type: Option<String>,
+}
+
+/// Converts a message to at most `max_bytes`.
+pub fn convert(parts: &Parts<'_>, names: &dyn Names, max_bytes: usize) -> Converted {
     let is_only_text =
         parts.blocks.is_empty() && parts.attachments.is_empty() && parts.sender.is_none() && parts.notes.is_empty();
     if is_only_text && parts.text.len() <= max_bytes && is_prose(parts.text) {
-        return (parts.text.trim_end().to_owned(), false);
+        return Converted { text: parts.text.trim_end().to_owned(), truncated: false, unknown_type: None };
     }
     let mut document = Document::new(Options { max_bytes, names: Some(names), ..Options::default() });
-    document.is_from_slack = parts.markup == Markup::Mrkdwn;
-    let is_complete = blocks::convert_all(parts.blocks, &mut document);
-    if document.is_empty() || !is_complete {
-        let syntax = if document.is_from_slack { Syntax::Mrkdwn } else { Syntax::Markdown };
-        mrkdwn::add(&parts.text.into(), syntax, &mut document);
-    }
+    document.markup = Some(parts.markup);
+    summary::convert(&[(&parts.text.into(), Syntax::Either)], parts.blocks, false, &mut document);
     for attachment in parts.attachments {
         document.end_paragraph();
         attachments::convert(attachment, &mut document);
@@ -66,18 +72,19 @@ pub fn convert(parts: &Parts<'_>, names: &dyn Names, max_bytes: usize) -> (Strin
     for Note { text, url } in parts.notes {
         document.line(vec![url.as_ref().map_or_else(|| Span::text(text).italic(), |url| Span::link(text, url))]);
     }
-    markdown::write(&document)
+    let (text, truncated) = markdown::write(&document);
+    Converted { text, truncated, unknown_type: document.unknown_type }
 }
 
 /// Whether a text is one line that neither syntax changes. Most messages are, and need no parsing.
-fn is_prose(text: &str) -> bool {
+pub fn is_prose(text: &str) -> bool {
     text.starts_with(char::is_alphabetic) && text.chars().all(|c| c.is_alphanumeric() || " ,.;?!'\"()-/%".contains(c))
 }
 
 /// Returns mrkdwn as one line of plain text, such as a topic. A link becomes its label and its URL.
 pub fn plain(text: &str, names: &dyn Names) -> String {
     let mut document = Document::new(Options { names: Some(names), ..Options::default() });
-    document.is_from_slack = true;
+    document.markup = Some(Markup::Mrkdwn);
     let text = document.source(text);
     let show = |span: Span| match span.role {
         Role::Link(url) if url.trim_start_matches("mailto:") != span.text => format!("{} ({url})", span.text),

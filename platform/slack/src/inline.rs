@@ -1,9 +1,9 @@
-//! Parses one line of Slack's mrkdwn or of Markdown into spans.
+//! Parses one line of Slack's mrkdwn into spans. It also accepts Markdown's `**bold**` and `[label](url)`.
 //!
 //! One pass splits the line into spans and marks, and pairs the marks. Every search ahead stops at the next token of
 //! its own kind, which keeps the time linear.
 
-use crate::document::{Document, Role, Span, Style, safe_url, scheme_length};
+use crate::document::{Document, Span, Style, safe_url, scheme_length};
 use crate::emoji;
 use crate::escape::{JOINERS, MARKS, is_word, ordinary_length, run_length};
 use crate::mrkdwn::Syntax;
@@ -11,7 +11,7 @@ use crate::mrkdwn::Syntax;
 /// The only entities that Slack decodes.
 const ENTITIES: [(&str, &str); 3] = [("&lt;", "<"), ("&gt;", ">"), ("&amp;", "&")];
 const EVERYONE: [&str; 4] = ["here", "channel", "everyone", "all"];
-/// The longest id of a user or channel, in bytes.
+/// The longest id or name of a user, group or channel, in bytes.
 const MAX_ID_BYTES: usize = 64;
 
 pub(crate) fn decode_entities(text: &str) -> String {
@@ -24,6 +24,60 @@ pub(crate) fn decode_entities(text: &str) -> String {
 /// Parses a line. Line breaks in it become spaces.
 pub(crate) fn parse(line: &str, syntax: Syntax, document: &mut Document<'_>) -> Vec<Span> {
     Parser::new(syntax, false, document).run(line)
+}
+
+/// Parses the label of a link.
+pub(crate) fn parse_label(label: &str, syntax: Syntax, document: &mut Document<'_>) -> Vec<Span> {
+    Parser::new(syntax, true, document).run(label)
+}
+
+/// Returns code as its author typed it. Slack encodes entities even there, and puts addresses in angle brackets.
+pub(crate) fn typed_code(source: &str, document: &mut Document<'_>) -> String {
+    if !document.is_from_slack() {
+        return decode_entities(source);
+    }
+    let mut pieces = source.split('<');
+    let mut code = decode_entities(pieces.next().unwrap_or_default());
+    for piece in pieces {
+        let typed = piece.split_once('>').and_then(|(inside, after)| {
+            let (target, label) = inside.split_once('|').unwrap_or((inside, ""));
+            let (target, label) = (decode_entities(target), decode_entities(label));
+            let is_address = target.contains("://") || target.starts_with("mailto:") || target.starts_with("tel:");
+            let typed = match reference(&target, &label, document) {
+                Some(span) => span.text,
+                None if is_address && !target.contains(char::is_whitespace) => {
+                    document.link_in_code(&label, &target).to_owned()
+                }
+                None => return None,
+            };
+            Some(typed + &decode_entities(after))
+        });
+        code.push_str(&typed.unwrap_or_else(|| format!("<{}", decode_entities(piece))));
+    }
+    code
+}
+
+/// Converts the inside of `<@user>`, `<#channel>` or `<!command>`.
+fn reference(target: &str, label: &str, document: &mut Document<'_>) -> Option<Span> {
+    let is_id = |id: &str| (1..=MAX_ID_BYTES).contains(&id.len()) && !id.contains(char::is_whitespace);
+    Some(match (target.split_at_checked(1)?, target.strip_prefix("!subteam^")) {
+        (_, Some(id)) if is_id(id) => document.group(id, label),
+        (("@", id), _) if is_id(id) => document.user(id, label),
+        (("#", id), _) if is_id(id) => document.channel(id, label),
+        (("!", word), _) if EVERYONE.contains(&word) => document.everyone(word),
+        // A date comes with a label for clients that cannot format it, and may have a link.
+        (("!", command), _) if !label.is_empty() => {
+            Span::link(label, command.splitn(4, '^').nth(3).unwrap_or_default())
+        }
+        _ => return None,
+    })
+}
+
+/// Removes the marks and the punctuation that follow a bare URL.
+pub(crate) fn without_punctuation(url: &str) -> &str {
+    let trimmed = url.trim_end_matches(|c| MARKS.contains(c) || ".,:!?)".contains(c));
+    // The scheme's own colon stays.
+    &url[..trimmed.len().max(scheme_length(url).unwrap_or(0))]
 }
 
 struct Parser<'p, 'd> {
@@ -52,13 +106,12 @@ impl<'p, 'd> Parser<'p, 'd> {
             let before = line[..line.len() - rest.len()].chars().next_back();
             let starts_word = !before.is_some_and(|c| (is_word(c) && c != '_') || JOINERS.contains(c));
             let length = match c {
-                '&' => self.entity(rest),
+                '&' if self.syntax != Syntax::Decoded => self.entity(rest),
                 ':' if !before.is_some_and(|c| c.is_ascii_alphanumeric()) => self.emoji(rest),
                 '<' if has_links => self.angle_brackets(rest),
-                '@' if has_links && starts_word => self.everyone(rest),
+                '@' if has_links && starts_word => self.everyone(rest).or_else(|| self.name(rest)),
                 '[' | '!' if has_links && has_marks => self.markdown_link(rest),
                 'h' if starts_word => self.bare_url(rest),
-                '\\' if self.syntax == Syntax::Markdown => self.backslash(rest),
                 '`' if has_marks => Some(self.code(rest)),
                 '*' | '_' | '~' if has_marks => Some(self.mark(rest, before, starts_word)),
                 _ => None,
@@ -111,12 +164,6 @@ impl<'p, 'd> Parser<'p, 'd> {
         Some(entity.len())
     }
 
-    fn backslash(&mut self, rest: &str) -> Option<usize> {
-        // Two backslashes stay, because they more often start a Windows path than an escape.
-        let escaped = rest.get(1..2).filter(|escaped| "*_~`[]()#+-.!|<>".contains(escaped))?;
-        Some(1 + self.literal(escaped))
-    }
-
     fn emoji(&mut self, rest: &str) -> Option<usize> {
         let length = rest[1..].find(|c: char| !c.is_ascii_alphanumeric() && !"_+-".contains(c))?;
         let after = rest[1 + length..].strip_prefix(':')?;
@@ -139,12 +186,28 @@ impl<'p, 'd> Parser<'p, 'd> {
         Some(self.literal(&span.text))
     }
 
+    /// Records `@name` as a mention, unless it is part of a path such as `@types/node`. It consumes nothing.
+    fn name(&mut self, rest: &str) -> Option<usize> {
+        let candidate = &rest[1..rest.floor_char_boundary(MAX_ID_BYTES + 2)];
+        let end = candidate.find(|c| !is_word(c) && !".-@".contains(c)).unwrap_or(candidate.len());
+        let name = candidate[..end].trim_end_matches(['.', '-', '_']);
+        let is_path = candidate[end..].strip_prefix('/').is_some_and(|after| after.starts_with(is_word));
+        if self.document.links_names && !is_path && (1..=MAX_ID_BYTES).contains(&name.len()) {
+            self.document.refer("", name, false);
+        }
+        None
+    }
+
+    fn decoded(&self, text: &str) -> String {
+        if self.syntax == Syntax::Decoded { text.to_owned() } else { decode_entities(text) }
+    }
+
     /// Consumes a URL as a whole, so that the marks and colons in it stay literal.
     fn bare_url(&mut self, rest: &str) -> Option<usize> {
         scheme_length(rest)?;
         let end = rest.find(|c: char| c.is_whitespace() || "<>`".contains(c)).unwrap_or(rest.len());
-        let url = rest[..end].trim_end_matches(|c| MARKS.contains(c) || ".,:!?)".contains(c));
-        self.literal(&decode_entities(url));
+        let url = without_punctuation(&rest[..end]);
+        self.literal(&self.decoded(url));
         Some(url.len())
     }
 
@@ -154,21 +217,14 @@ impl<'p, 'd> Parser<'p, 'd> {
         rest[end..].strip_prefix('>')?;
         let (target, label) = rest[1..end].split_once('|').unwrap_or((&rest[1..end], ""));
         let (target, label) = (target.trim(), label.trim());
-        let is_id = |id: &str| (1..=MAX_ID_BYTES).contains(&id.len()) && !id.contains(char::is_whitespace);
-        let span = match target.split_at_checked(1) {
-            Some(("@", id)) if is_id(id) => self.document.user(id, &decode_entities(label)),
-            Some(("#", id)) if is_id(id) => self.document.channel(id, &decode_entities(label)),
-            Some(("!", word)) if EVERYONE.contains(&word) => self.document.everyone(word),
-            // Dates and groups come with a label for clients that cannot resolve them.
-            Some(("!", _)) if !label.is_empty() => Span::text(&decode_entities(label)),
-            Some(("!", group)) if self.document.is_from_slack && group.starts_with("subteam^") => {
-                Span::text(&group.replace("subteam^", "@"))
-            }
+        let decoded_label = self.decoded(label);
+        let span = match reference(target, &decoded_label, self.document) {
+            Some(span) => span,
             // A link with another scheme, such as `tel:`, becomes text.
-            _ if self.document.is_from_slack && target.contains(':') && scheme_length(target).is_none() => {
-                Span::text(&decode_entities(if label.is_empty() { target } else { label }))
+            None if self.document.is_from_slack() && target.contains(':') && scheme_length(target).is_none() => {
+                Span::link(&decoded_label, &decode_entities(target))
             }
-            _ => self.link(label, target)?,
+            None => self.link(label, target)?,
         };
         self.push(span);
         Some(end + 1)
@@ -178,16 +234,19 @@ impl<'p, 'd> Parser<'p, 'd> {
     fn markdown_link(&mut self, rest: &str) -> Option<usize> {
         let (label, after) = enclosed(rest.strip_prefix('!').unwrap_or(rest), '[', ']')?;
         let (target, after) = enclosed(after, '(', ')')?;
-        let url = target.split_once(" \"").map_or(target, |(url, _title)| url);
+        let (url, title) = target.split_once(" \"").unwrap_or((target, ""));
         let span = self.link(label, url)?;
         self.push(span);
+        if !title.is_empty() {
+            self.literal(&format!(" ({})", self.decoded(title.trim_end_matches('"'))));
+        }
         Some(rest.len() - after.len())
     }
 
     fn link(&mut self, label: &str, url: &str) -> Option<Span> {
-        let url = decode_entities(url);
+        let url = self.decoded(url);
         safe_url(&url)?;
-        let spans = Parser::new(self.syntax, true, self.document).run(label);
+        let spans = parse_label(label, self.syntax, self.document);
         let text: String = spans.iter().map(|span| span.text.as_str()).collect();
         let style = if let [span] = &spans[..] { span.style } else { Style::default() };
         Some(Span { style, ..Span::link(&text, &url) })
@@ -202,8 +261,8 @@ impl<'p, 'd> Parser<'p, 'd> {
             end += offset;
             let length = run_length(&inside[end..]);
             if length == mark.len() {
-                let span = Span::text(&self.syntax.code(&inside[..end]));
-                self.push(Span { role: Role::Code, ..span });
+                let code = typed_code(&inside[..end], self.document);
+                self.push(Span::code(&code));
                 return end + 2 * length;
             }
             end += length;
@@ -213,15 +272,12 @@ impl<'p, 'd> Parser<'p, 'd> {
 
     fn mark(&mut self, rest: &str, before: Option<char>, starts_word: bool) -> usize {
         let (mark, after) = rest.split_at(run_length(rest));
-        let is_markdown = self.syntax == Syntax::Markdown;
         let none = Style::default();
         let style = match mark {
-            "*" if is_markdown => Style { italic: true, ..none },
             "*" | "**" => Style { bold: true, ..none },
             "***" => Style { bold: true, italic: true, ..none },
             "_" => Style { italic: true, ..none },
-            "~" if !is_markdown => Style { strike: true, ..none },
-            "~~" => Style { strike: true, ..none },
+            "~" | "~~" => Style { strike: true, ..none },
             _ => return self.literal(mark),
         };
         let can_close = before.is_some_and(|c| !c.is_whitespace()) && !after.starts_with(|c| is_word(c) && c != '_');

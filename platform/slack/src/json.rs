@@ -67,7 +67,11 @@ pub(crate) fn fields(value: &Value) -> impl Iterator<Item = (&String, &Value)> {
 
 /// Whether a flag is explicitly off, in any of the spellings that senders use.
 pub(crate) fn is_false(value: &Value) -> bool {
-    matches!(text(value).as_deref(), Some("false" | "0"))
+    matches!(text(value).as_deref(), Some("false" | "False" | "0"))
+}
+
+pub(crate) fn is_true(value: &Value) -> bool {
+    matches!(text(value).as_deref(), Some("true" | "True" | "1"))
 }
 
 pub(crate) fn is_blank(value: &Value) -> bool {
@@ -89,7 +93,7 @@ pub(crate) fn show(value: &Value, document: &mut Document<'_>) {
     } else {
         serde_json::to_writer_pretty(&mut output, value)
     };
-    document.code("json", &String::from_utf8_lossy(&output.bytes));
+    document.code("", "json", &String::from_utf8_lossy(&output.bytes));
     document.truncated |= result.is_err();
 }
 

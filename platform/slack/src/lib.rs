@@ -9,8 +9,10 @@ mod alertmanager;
 mod attachments;
 mod blocks;
 mod body;
+mod commonmark;
 mod document;
 mod emoji;
+mod encoding;
 mod escape;
 mod github;
 pub mod history;
@@ -20,10 +22,13 @@ mod markdown;
 mod marks;
 mod mrkdwn;
 mod rich_text;
+mod summary;
+mod unknown;
 
 use serde_json::Value;
 
-use crate::document::Document;
+use crate::document::{Document, Span};
+pub use crate::encoding::to_utf8;
 use crate::mrkdwn::Syntax;
 
 /// The most users that one message can mention.
@@ -58,6 +63,17 @@ impl Default for Options<'_> {
     }
 }
 
+/// A mention that the caller must look up, because it may use a name or the id of another messenger.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Reference {
+    /// The id in `<@U1>` or `<!subteam^S1>`. Empty for `@name`.
+    pub id: String,
+    /// The name or the label, without `@`. It may be empty.
+    pub name: String,
+    /// Whether it can only be a group. `@name` is a user or a group.
+    pub is_group: bool,
+}
+
 /// A converted body.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Message {
@@ -85,6 +101,10 @@ pub struct Message {
     pub mentions_everyone: bool,
     /// The distinct ids of the first [`MAX_MENTIONS`] mentioned users. Always empty without [`Options::mentions`].
     pub mentioned: Vec<String>,
+    /// The first [`MAX_MENTIONS`] distinct mentions of users and groups. Always empty without [`Options::mentions`].
+    pub references: Vec<Reference>,
+    /// The ids of the mentioned groups, which the caller finds from `references`.
+    pub mentioned_groups: Vec<String>,
 }
 
 /// Why a body cannot become a message.
@@ -96,6 +116,12 @@ pub enum Error {
     /// The body is neither JSON nor a form.
     #[error(r#"the body is not valid JSON; send JSON such as {{"text":"Hello"}}, or a form with JSON in `payload`"#)]
     Unreadable,
+    /// The body is in a charset that is not supported.
+    #[error("the body's charset is not supported; send UTF-8, UTF-16, ISO-8859-1 or Windows-1252")]
+    Charset,
+    /// The body is not the multipart form that its `Content-Type` declares.
+    #[error("the multipart form is incomplete; give each part a name, and end with the boundary from Content-Type")]
+    Multipart,
 }
 
 impl Error {
@@ -103,7 +129,7 @@ impl Error {
     pub fn code(self) -> &'static str {
         match self {
             Self::Empty => "no_text",
-            Self::Unreadable => "invalid_payload",
+            Self::Unreadable | Self::Charset | Self::Multipart => "invalid_payload",
         }
     }
 }
@@ -161,11 +187,13 @@ fn message(body: &Value, mut document: Document<'_>) -> Result<Message, Error> {
         channel: field(body, "channel"),
         ts: field(body, "ts"),
         thread_ts: field(body, "thread_ts"),
-        reply_broadcast: matches!(field(body, "reply_broadcast").as_deref(), Some("true" | "True" | "1")),
+        reply_broadcast: json::is_true(&body["reply_broadcast"]),
         response_type: field(body, "response_type"),
         token: field(body, "token"),
         mentions_everyone: document.mentions_everyone,
         mentioned: document.mentioned,
+        references: document.references,
+        mentioned_groups: Vec::new(),
     })
 }
 
@@ -174,7 +202,7 @@ fn attachment_bytes(body: &Value, text: &str, options: Options<'_>) -> Option<us
     body.get("attachments")?;
     let mut document = Document::new(options);
     let fields = json::fields(body).filter(|(name, _)| {
-        matches!(&name[..], "text" | "markdown_text" | "blocks" | "mrkdwn" | "link_names" | "username")
+        matches!(&name[..], "text" | "markdown_text" | "blocks" | "mrkdwn" | "link_names" | "parse" | "username")
     });
     slack(&Value::Object(fields.map(|(name, value)| (name.to_owned(), value.clone())).collect()), &mut document);
     let head = if document.is_empty() { String::new() } else { markdown::write(&document).0 };
@@ -187,24 +215,26 @@ fn field(body: &Value, name: &str) -> Option<String> {
 
 /// Converts a body in the format of Slack or Mattermost. Adds nothing if the body has another format.
 fn slack(body: &Value, document: &mut Document<'_>) {
-    document.links_names = !json::is_false(&body["link_names"]);
-    let is_complete = blocks::convert(&body["blocks"], document);
-    // Next to blocks, `text` only summarises them for notifications.
-    let needs_text = document.is_empty() || !is_complete;
+    let asks_for_names = json::is_true(&body["link_names"]) || body["parse"] == "full";
+    document.links_names = asks_for_names || !json::is_false(&body["link_names"]);
     if attachments::is_implied(body) {
         attachments::convert(body, document);
     } else {
-        if needs_text {
-            let syntax = if json::is_false(&body["mrkdwn"]) { Syntax::Links } else { Syntax::Either };
-            mrkdwn::add(&body["text"], syntax, document);
-            mrkdwn::add(&body["markdown_text"], Syntax::Markdown, document);
+        let syntax = if json::is_false(&body["mrkdwn"]) { Syntax::Links } else { Syntax::Either };
+        let texts = [(&body["text"], syntax), (&body["markdown_text"], Syntax::Markdown)];
+        // Only Slack has blocks, and it links the names in `text` only on request.
+        summary::convert(&texts, json::items(&body["blocks"]), asks_for_names, document);
+    }
+    let listed = if json::is_blank(&body["attachments"]) { &body["props"] } else { body };
+    for (index, attachment) in json::items(&listed["attachments"]).iter().enumerate() {
+        if index > 0 {
+            document.end_paragraph();
         }
-        for (index, attachment) in json::items(&body["attachments"]).iter().enumerate() {
-            if index > 0 {
-                document.end_paragraph();
-            }
-            attachments::convert(attachment, document);
-        }
+        attachments::convert(attachment, document);
+    }
+    attachments::add_card(&body["props"]["card"], document);
+    if let Some(names) = json::text(&body[body::OMITTED_FILES]).filter(|_| !document.is_empty()) {
+        document.line(vec![Span::text(&format!("File not posted: {names}")).italic()]);
     }
     if let Some(username) = json::text(&body["username"]) {
         document.sender_label(&username);

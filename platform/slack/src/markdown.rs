@@ -11,6 +11,8 @@ const MAX_URL_BYTES: usize = 2_000;
 const MAX_BRACKETED_BYTES: usize = 90;
 /// How far truncation moves back to reach the end of a word, in bytes.
 const MAX_WORD_BYTES: usize = 300;
+/// Separates code from an adjacent word, next to which the web client ignores backticks.
+const ZERO_WIDTH_SPACE: char = '\u{200b}';
 
 /// Returns the text, and whether it is truncated.
 pub(crate) fn write(document: &Document<'_>) -> (String, bool) {
@@ -63,13 +65,13 @@ fn longest_start(line: &Line, room: usize) -> String {
 fn write_line(line: &Line, content_bytes: usize) -> String {
     match line {
         Line::Text { prefix, spans } => format!("{prefix}{}", escape::block_start(&write_spans(spans, content_bytes))),
-        Line::Code { language, text } => {
-            let lines: Vec<&str> = start_of(text, content_bytes).lines().collect();
+        Line::Code { prefix, language, text } => {
+            let lines: Vec<&str> = start_of(text, content_bytes).split('\n').collect();
             // Any line that ends with the fence would close the block.
             let final_run = |line: &&str| line.trim_end().bytes().rev().take_while(|&byte| byte == b'`').count();
             let fence = "`".repeat(lines.iter().map(final_run).fold(2, usize::max) + 1);
-            let code: String = lines.iter().flat_map(|&line| [line, "\n"]).collect();
-            format!("{fence}{language}\n{code}{fence}")
+            let code: String = lines.iter().flat_map(|&line| [prefix.as_str(), line, "\n"]).collect();
+            format!("{prefix}{fence}{language}\n{code}{prefix}{fence}")
         }
         Line::Row(cells) => {
             let cells = cells.iter().map(|cell| format!(" {} |", write_spans(cell, usize::MAX).replace('|', "\\|")));
@@ -97,11 +99,14 @@ fn write_spans(spans: &[Span], mut content_bytes: usize) -> String {
     let mut line = String::new();
     // A bare URL would absorb any markup that follows without a space.
     let mut ends_with_url = false;
+    let mut ends_with_code = false;
     for (index, Span { text: whole, style, role }) in spans.iter().enumerate() {
         let text = start_of(whole, content_bytes);
-        // Marks take effect only next to text, so surrounding spaces stay outside.
-        let (start, inner) = text.split_at(text.len() - text.trim_start().len());
-        let (inner, end) = inner.split_at(inner.trim_end().len());
+        // Marks take effect only next to text, so surrounding spaces stay outside. In code, they are content.
+        let keeps_spaces = *role == Role::Code && !text.contains('`') && !text.trim().is_empty();
+        let (start, inner) = text.split_at(if keeps_spaces { 0 } else { text.len() - text.trim_start().len() });
+        let (inner, end) = inner.split_at(if keeps_spaces { inner.len() } else { inner.trim_end().len() });
+        let position = line.len();
         let is_plain = *style == Style::default();
         let is_literal = is_plain && *role == Role::Text;
         line.push_str(if ends_with_url && start.is_empty() && !is_literal { " " } else { start });
@@ -111,7 +116,12 @@ fn write_spans(spans: &[Span], mut content_bytes: usize) -> String {
             _ if inner.is_empty() => {}
             Role::Text if is_plain => escape::push(&mut line, text.trim_start()),
             Role::Text => line.push_str(&styled(inner, *style)),
-            Role::Code => line.push_str(&code(inner)),
+            Role::Code => {
+                if line.ends_with(|c| c == '`' || escape::is_word(c) || escape::JOINERS.contains(c)) {
+                    line.push(ZERO_WIDTH_SPACE);
+                }
+                line.push_str(&code(inner));
+            }
             Role::Link(url) if url == inner && is_plain && stands_alone && is_simple(url) => line.push_str(url),
             Role::Link(url) => {
                 // The client would take the exclamation mark for the start of an image.
@@ -124,6 +134,10 @@ fn write_spans(spans: &[Span], mut content_bytes: usize) -> String {
         if !is_literal {
             line.push_str(end);
         }
+        if ends_with_code && line[position..].starts_with(|c: char| c == '`' || c.is_control() || escape::is_word(c)) {
+            line.insert(position, ZERO_WIDTH_SPACE);
+        }
+        ends_with_code = *role == Role::Code;
         ends_with_url = is_literal && text.rsplit(' ').next().is_some_and(|word| word.contains("://"));
         if text.len() < whole.len() {
             break;

@@ -1,6 +1,7 @@
 //! Decides which styles can be written as Markdown.
 //!
-//! The client ignores marks inside a word. Text that cannot be marked loses its style, and keeps its characters.
+//! The client ignores marks inside a word. Text that cannot be marked loses its style, and keeps its characters. Code
+//! always stays code.
 
 use crate::document::{Role, Span, Style};
 use crate::escape::{JOINERS, MARKS, is_unspaced, is_word};
@@ -19,7 +20,7 @@ pub(crate) fn writable(spans: &[Span]) -> Vec<Span> {
     }
     let mut at = 0;
     while at < spans.len() {
-        if mark(&spans[at]).is_none() || is_delimited(&spans, at) {
+        if spans[at].role == Role::Code || mark(&spans[at]).is_none() || is_delimited(&spans, at) {
             at += 1;
         } else {
             (spans[at].role, spans[at].style) = (Role::Text, Style::default());
@@ -31,8 +32,11 @@ pub(crate) fn writable(spans: &[Span]) -> Vec<Span> {
 }
 
 fn joined(spans: &[Span]) -> Vec<Span> {
-    let is_same_text =
-        |one: &Span, other: &Span| one.role == Role::Text && other.role == Role::Text && one.style == other.style;
+    let is_same_text = |one: &Span, other: &Span| match (&one.role, &other.role) {
+        (Role::Text, Role::Text) => one.style == other.style,
+        (Role::Code, Role::Code) => true,
+        _ => false,
+    };
     let join =
         |group: &[Span]| Span { text: group.iter().map(|span| span.text.as_str()).collect(), ..group[0].clone() };
     spans.chunk_by(is_same_text).map(join).filter(|span| !span.text.is_empty()).collect()

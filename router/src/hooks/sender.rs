@@ -23,6 +23,7 @@ use hansard_slack::{Message, Names, Options};
 use prost::Message as _;
 use tokio::time::{Instant, sleep, timeout};
 
+use super::mentions;
 use crate::edge::Edge;
 use crate::unary;
 
@@ -111,6 +112,21 @@ impl Sender<'_> {
         thread_seq: u64,
         message: Message,
     ) -> Result<u64, Status> {
+        match self.send(request, room, thread_seq, message).await {
+            Err(why) if is_reused(&why) => self.first_outcome(request, room).await,
+            sent => sent,
+        }
+    }
+
+    /// Like [`Self::post`], but fails if the request id has been used for other content.
+    pub(super) async fn send(
+        &self,
+        request: RequestId,
+        room: RoomId,
+        thread_seq: u64,
+        mut message: Message,
+    ) -> Result<u64, Status> {
+        Box::pin(mentions::resolve(self, room, &mut message)).await;
         let send = v1::SendMessageRequest {
             // Below that feature level, posting only in the thread is better than losing the message.
             also_in_room: message.reply_broadcast && self.edge.directory().feature_level() >= ALSO_IN_ROOM,
@@ -120,20 +136,23 @@ impl Sender<'_> {
             thread_seq,
             mentions: message.mentioned,
             mention_all: message.mentions_everyone,
+            mention_groups: message.mentioned_groups,
             automatic: true,
             ..Default::default()
         };
-        match self.call_with_attachments(&send, message.attachment_bytes.unwrap_or(0)).await {
-            Ok(sent) => sent.commit.map(|commit| commit.seq).ok_or_else(|| unexpected_response().into_status()),
-            Err(why) if status::refusal_of(&why) == Some(Refusal::RequestReused) => {
-                self.first_outcome(request, room).await
-            }
-            Err(why) => Err(why),
-        }
+        let sent = self.call_with_attachments(&send, message.attachment_bytes.unwrap_or(0)).await?;
+        sent.commit.map(|commit| commit.seq).ok_or_else(|| unexpected_response().into_status())
     }
 
     /// Looks up the outcome of a delivery whose body has changed since. It may have been a refusal.
-    async fn first_outcome(&self, request: RequestId, room: RoomId) -> Result<u64, Status> {
+    pub(super) async fn first_outcome(&self, request: RequestId, room: RoomId) -> Result<u64, Status> {
+        let unknown =
+            || status::unknown_outcome("the outcome of the first delivery with this id is unknown: try again");
+        self.stored_outcome(request, room).await?.ok_or_else(unknown)
+    }
+
+    /// Returns the seq or the refusal that a request id has had, if any.
+    pub(super) async fn stored_outcome(&self, request: RequestId, room: RoomId) -> Result<Option<u64>, Status> {
         let find = FindOutcome {
             request_id: bytes(request),
             action: Action::SendMessage { room }.encode().into(),
@@ -142,10 +161,14 @@ impl Sender<'_> {
         };
         let call = || self.edge.upstream.call(Some(self.who), Target::Room(room), Call::FindOutcome(find.clone()));
         match retry(self.deadline, call).await? {
-            Outcome::Proposed(first) => Ok(first.seq),
-            _ => Err(status::unknown_outcome("the outcome of the first delivery with this id is unknown: try again")),
+            Outcome::Proposed(first) => Ok(Some(first.seq)),
+            _ => Ok(None),
         }
     }
+}
+
+pub(super) fn is_reused(why: &Status) -> bool {
+    status::refusal_of(why) == Some(Refusal::RequestReused)
 }
 
 /// Repeats an idempotent call until it has an outcome, or until `deadline`.
@@ -198,10 +221,14 @@ fn parse(body: &[u8], dialect: Dialect<'_>, people: Option<&People>) -> Result<M
     let Dialect { github_event, plain_text, mentions } = dialect;
     let names = people.map(|people| people as &dyn Names);
     let options = Options { max_bytes: MAX_TEXT_BYTES, github_event, plain_text, mentions, names };
-    hansard_slack::parse(body, &options).map_err(|error| match error {
+    hansard_slack::parse(body, &options).map_err(bad_body)
+}
+
+pub(crate) fn bad_body(error: hansard_slack::Error) -> Status {
+    match error {
         hansard_slack::Error::Empty => no_text(),
-        hansard_slack::Error::Unreadable => refuse::frame(reason::INVALID_ARGUMENT, error.to_string()),
-    })
+        _ => refuse::frame(reason::INVALID_ARGUMENT, error.to_string()),
+    }
 }
 
 fn canonical_id(id: &str) -> Option<String> {

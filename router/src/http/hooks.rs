@@ -18,15 +18,17 @@ use tracing::Instrument;
 use super::slack_errors;
 use crate::admission;
 use crate::edge::Edge;
-use crate::hooks::{self, Accepted, Delivery, Token};
+use crate::hooks::{self, Accepted, Delivery, DeliveryId, Token};
 
 pub(super) const PATH: &str = "/hooks/{*token}";
+const IDEMPOTENCY_KEY: &str = "idempotency-key";
 /// The headers that carry a sender's delivery id, in order of preference. GitLab's event id comes last, because an
 /// event that a webhook has caused inherits it.
 const DELIVERY_IDS: [&str; 5] =
-    ["idempotency-key", "webhook-id", "x-github-delivery", "x-gitea-delivery", "x-gitlab-event-uuid"];
+    [IDEMPOTENCY_KEY, "webhook-id", "x-github-delivery", "x-gitea-delivery", "x-gitlab-event-uuid"];
 /// The header that explains an outcome, since senders compare the body with Slack's words.
 const DETAIL: &str = "hansard-detail";
+const REPEATED: &str = "nothing new was posted, because this id was used before: use a new id for each message";
 
 pub(super) async fn handle(
     State(edge): State<Arc<Edge>>,
@@ -38,16 +40,19 @@ pub(super) async fn handle(
     let span = tracing::info_span!("hook", endpoint);
     admission::link_trace(&span, &head.headers);
     let host = peer.host();
+    let has_key = head.headers.get(IDEMPOTENCY_KEY).is_some_and(|key| !key.is_empty());
     let delivery = Delivery {
         token,
-        id: delivery_id(&head.headers),
-        github_event: head.headers.get("x-github-event").and_then(|event| event.to_str().ok()),
+        id: delivery_id(&head.headers).map(if has_key { DeliveryId::Key } else { DeliveryId::Event }),
+        content_type: header(&head.headers, "content-type").unwrap_or_default(),
+        github_event: header(&head.headers, "x-github-event"),
         host: &host,
         length: body.size_hint().exact(),
     };
     let delivered = Box::pin(hooks::deliver(&edge, &delivery, read_body(&head.headers, body))).instrument(span).await;
     let (outcome, response) = match delivered {
         Ok(Accepted::Posted) => ("ok", text(StatusCode::OK, "ok", "")),
+        Ok(Accepted::Repeated) => ("ok", text(StatusCode::OK, "ok", REPEATED)),
         // Any other answer would make the sender repeat the message, and fill the review queue.
         Ok(Accepted::Held) => ("held_for_review", text(StatusCode::OK, "ok", "the message is held for review")),
         Err(why) => {
@@ -71,6 +76,10 @@ fn token(path: &str) -> (&'static str, Token<'_>) {
         Some(token) => ("response", Token::Response(token)),
         None => ("incoming", Token::Incoming(rest)),
     }
+}
+
+fn header<'h>(headers: &'h HeaderMap, name: &str) -> Option<&'h str> {
+    headers.get(name)?.to_str().ok()
 }
 
 pub(super) fn delivery_id(headers: &HeaderMap) -> Option<&[u8]> {

@@ -1,6 +1,6 @@
 //! Spools a post and its replies.
 
-use serde_json::Value;
+use serde_json::{Value, json};
 use sha2::{Digest, Sha256};
 
 use super::Reader;
@@ -85,6 +85,12 @@ fn post(record: PostRecord, root: Option<Key>, catalogue: &mut Catalogue) -> Res
         files.push(PostedFile { name, origin: Origin::Mattermost(path) });
     }
     let props = record.props.unwrap_or_default();
+    let mut attachments = match props.attachments {
+        Some(Value::Array(attachments)) => attachments,
+        other => other.into_iter().collect(),
+    };
+    // The card is Markdown that Mattermost shows in a side panel.
+    attachments.extend(props.card.map(|card| json!({ "text": card })));
     Ok(Some(Post {
         author,
         text: record.message.unwrap_or_default(),
@@ -93,7 +99,7 @@ fn post(record: PostRecord, root: Option<Key>, catalogue: &mut Catalogue) -> Res
         root,
         pin: (record.is_pinned == Some(true)).then(PostedPin::default),
         sender: text::first_line([props.override_username.as_ref().and_then(Value::as_str)], MAX_NAME_BYTES),
-        attachments: if let Some(Value::Array(attachments)) = props.attachments { attachments } else { Vec::new() },
+        attachments,
         files,
         reactions,
         ..Post::default()

@@ -102,6 +102,7 @@ pub(super) struct PostRecord {
 #[derive(Default, Deserialize)]
 pub(super) struct Props {
     pub(super) attachments: Option<Value>,
+    pub(super) card: Option<Value>,
     pub(super) override_username: Option<Value>,
 }
 

@@ -1,6 +1,7 @@
 //! The records of a Slack export. Any field may be absent or null, and unknown fields are ignored.
 
-use serde::Deserialize;
+use hansard_slack::history;
+use serde::{Deserialize, Deserializer};
 use serde_json::Value;
 
 use crate::error::Problem;
@@ -103,10 +104,8 @@ pub(super) struct MessageRecord {
     pub(super) bot_profile: Option<Box<Profile>>,
     pub(super) username: Option<String>,
     pub(super) text: Option<String>,
-    #[serde(rename = "blocks")]
-    pub(super) block_kinds: Option<Vec<BlockKind>>,
     /// Empty if `text` says the same.
-    #[serde(skip)]
+    #[serde(default, deserialize_with = "list_or_null")]
     pub(super) blocks: Vec<Value>,
     pub(super) attachments: Option<Vec<Value>>,
     pub(super) files: Option<Vec<Option<Box<FileRecord>>>>,
@@ -129,36 +128,29 @@ pub(super) struct MessageRecord {
 }
 
 impl MessageRecord {
-    /// Parses a record. Nearly all have blocks, which are costly to parse, so they are read only if they are needed.
+    /// Parses a record. Most have blocks that only repeat plain text, and are not worth spooling and converting.
     pub(super) fn parse(source: &[u8]) -> Result<Self, Problem> {
         let mut record: Self = json::parse(source)?;
-        if record.needs_blocks() {
-            record.blocks = json::parse::<Blocks>(source)?.blocks.unwrap_or_default();
-        }
-        if let Some(message) = record.message.as_mut().filter(|message| message.needs_blocks()) {
-            message.blocks = json::parse::<Blocks>(source)?.message.and_then(|inner| inner.blocks).unwrap_or_default();
+        if record.text.as_deref().is_some_and(|text| history::is_prose(text) && only_text(&record.blocks) == Some(text))
+        {
+            record.blocks.clear();
         }
         Ok(record)
     }
+}
 
-    /// What a user types is in both `text` and a `rich_text` block, but only `text` has the names of user groups.
-    fn needs_blocks(&self) -> bool {
-        let has_text = self.text.as_ref().is_some_and(|text| !text.trim().is_empty());
-        self.block_kinds.iter().flatten().any(|block| !has_text || block.kind.as_deref() != Some("rich_text"))
+/// Returns the text of blocks that are one paragraph without styles, links or references.
+fn only_text(blocks: &[Value]) -> Option<&str> {
+    fn only<'v>(items: &'v [Value], kind: &str) -> Option<&'v Value> {
+        items.first().filter(|item| items.len() == 1 && item["type"] == kind)
     }
+    let section = only(only(blocks, "rich_text")?["elements"].as_array()?, "rich_text_section")?;
+    let element = only(section["elements"].as_array()?, "text")?;
+    element["text"].as_str().filter(|_| element["style"].is_null())
 }
 
-#[derive(Deserialize)]
-pub(super) struct BlockKind {
-    #[serde(rename = "type")]
-    kind: Option<String>,
-}
-
-/// The blocks of a [`MessageRecord`].
-#[derive(Deserialize)]
-struct Blocks {
-    blocks: Option<Vec<Value>>,
-    message: Option<Box<Self>>,
+fn list_or_null<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Vec<Value>, D::Error> {
+    Ok(Option::deserialize(deserializer)?.unwrap_or_default())
 }
 
 #[derive(Deserialize)]

@@ -42,6 +42,14 @@ fn split_code_block_is_closed_and_reopened() {
 }
 
 #[test]
+fn split_code_block_stays_in_its_quote() {
+    let contents = Fixture::slack(json!([plain(0, &format!("&gt; ```{}```", "*a*".repeat(6_000)))])).read();
+    let [first, second] = contents.texts()[..] else { panic!("the text has two parts") };
+    assert!(first.starts_with("> ```\n> *a*") && first.ends_with("\n> ```"));
+    assert!(second.starts_with(&format!("{CONTINUED}\n\n> ```\n> ")) && second.ends_with("*a*\n> ```"));
+}
+
+#[test]
 fn text_beyond_any_messenger_is_truncated_and_counted() {
     let contents = Fixture::slack(json!([plain(0, &"word ".repeat(60_000))])).read();
     assert_eq!(contents.counts(), [("truncated_texts", 1)]);

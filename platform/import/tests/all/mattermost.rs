@@ -151,7 +151,8 @@ fn direct_channels_are_identified_by_their_members() {
 
 #[test]
 fn markdown_webhooks_reactions_and_pins_are_converted() {
-    let props = json!({ "override_username": "Deploys", "attachments": [{ "title": "Build 7", "color": "good" }] });
+    let attachments = json!([{ "title": "Build 7", "color": "good" }]);
+    let props = json!({ "override_username": "Deploys", "attachments": attachments, "card": "*Log*" });
     let reactions = json!([{ "user": "tom", "emoji_name": "+1_dark_skin_tone", "create_at": START_MS + 5 }]);
     let text = "**Go** @tom, see ~launch & [this](https://a.example) :fire:\n```go\na := b &lt; c\n```";
     let contents = export([
@@ -159,7 +160,7 @@ fn markdown_webhooks_reactions_and_pins_are_converted() {
         post(1, "mia", "", json!({ "type": "slack_attachment", "props": props })),
     ])
     .read();
-    assert_eq!(contents.texts(), [&text.replace(":fire:", "🔥"), "🟢 **Build 7**\n_via Deploys_"]);
+    assert_eq!(contents.texts(), [&text.replace(":fire:", "🔥"), "🟢 **Build 7**\n\n_Log_\n_via Deploys_"]);
     let first = &contents.messages[0][0];
     assert_eq!((&*first.reactions[0].emoji, first.reactions[0].time_us), ("👍🏿", (START_MS + 5) * 1_000));
     assert!(first.pin.is_some());

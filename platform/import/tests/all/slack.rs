@@ -64,20 +64,27 @@ fn replies_name_their_root_even_if_it_is_absent() {
 fn mrkdwn_and_references_become_markdown_and_names() {
     let text =
         "*Go* &lt;now&gt; &amp; ask <@U2>, <@U9> or <!subteam^S1|@legal> in <#C1>: <https://a.example?a&amp;b|c>";
-    let literal = json!([{ "type": "rich_text", "elements": [{ "elements": [{ "type": "text", "text": "Other" }] }] }]);
+    let literal = json!([{ "type": "rich_text", "elements": [{ "elements": [{ "type": "text", "text": "*Go*" }] }] }]);
     assert_eq!(
-        text_of(message(0, text, json!({ "blocks": literal }))),
+        text_of(plain(0, text)),
         "**Go** <now> & ask @Tom Lind, @U9 or @legal in #launch: [c](https://a.example?a&b)"
     );
-    assert_eq!(text_of(message(0, "", json!({ "blocks": literal }))), "Other");
+    assert_eq!(text_of(message(0, "*Go*", json!({ "blocks": literal }))), r"\*Go*");
     assert_eq!(text_of(message(0, "waves", json!({ "subtype": "me_message" }))), "_waves_");
+}
+
+#[test]
+fn unknown_block_keeps_its_text_and_is_counted() {
+    let contents =
+        Fixture::slack(json!([message(0, "", json!({ "blocks": [{ "type": "poll", "question": "Lunch?" }] }))])).read();
+    assert_eq!((contents.texts(), contents.counts()), (vec!["Lunch?"], vec![("unknown_formatting", 1)]));
 }
 
 #[test]
 fn bots_get_their_text_from_blocks_or_attachments() {
     let blocks = json!([{ "type": "section", "text": { "type": "mrkdwn", "text": "*Disk* is full" } }]);
     let contents = Fixture::slack(json!([
-        { "ts": ts(1), "bot_id": "B3", "text": "summary", "blocks": blocks },
+        { "ts": ts(1), "bot_id": "B3", "text": "Disk full", "blocks": blocks },
         { "ts": ts(2), "bot_id": "B7", "username": "Deploys", "attachments": [{ "fallback": "Done" }] },
         { "ts": ts(3), "bot_id": "B7", "username": "Mia Roth", "text": "Trust me" },
         { "ts": ts(4), "username": "cron", "text": "Tick" },
@@ -180,7 +187,8 @@ fn logged_changes_give_the_last_text() {
 #[test]
 fn logged_change_can_replace_a_bots_blocks() {
     let blocks = |text| json!({ "blocks": [{ "type": "section", "text": text }] });
-    let change = json!({ "subtype": "message_changed", "ts": ts(2), "message": message(1, "b", blocks("Passed")) });
+    let change =
+        json!({ "subtype": "message_changed", "ts": ts(2), "message": message(1, "Passed", blocks("Passed")) });
     assert_eq!(Fixture::slack(json!([message(1, "a", blocks("Running")), change])).read().texts(), ["Passed"]);
 }
 

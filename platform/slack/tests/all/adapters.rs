@@ -88,8 +88,34 @@ fn github_events_become_summaries() {
 }
 
 #[test]
-fn other_github_events_become_code_blocks() {
-    assert!(github("issue_comment", json!({ "action": "created", "issue": {}, "comment": { "body": "a" } })).raw);
+fn comments_and_reviews_are_quoted_as_literal_text() {
+    let item = json!({ "number": 5, "title": "Retry", "pull_request": {} });
+    let comment = json!({ "body": "Why, @here?\r\n\r\n*Now*", "html_url": "https://g.example/c", "state": "approved" });
+    let quote = "pull request [#5 Retry](https://g.example/c)\n> Why, @here?\n> \\*Now*";
+    let message = github("issue_comment", json!({ "action": "created", "issue": item, "comment": comment }));
+    assert_eq!((message.text, message.mentions_everyone), (format!("**acme/api**: bo commented on {quote}"), false));
+    let review = json!({ "action": "submitted", "pull_request": item, "review": comment });
+    assert_eq!(github("pull_request_review", review).text, format!("🟢 **acme/api**: bo approved {quote}"));
+    let long = json!({ "action": "created", "issue": item, "comment": { "body": "a\n".repeat(100) } });
+    assert!(github("issue_comment", long).text.ends_with("> a\n> _… (continued on GitHub)_"));
+}
+
+#[test]
+fn events_that_only_the_header_names_become_summaries() {
+    let check = json!({ "name": "lint", "conclusion": "failure" });
+    for (event, mut body, expected) in [
+        ("create", json!({ "ref": "v1", "ref_type": "tag" }), "bo created tag `v1`"),
+        ("fork", json!({ "forkee": { "full_name": "bo/api" } }), "bo forked the repository to bo/api"),
+        ("check_run", json!({ "check_run": check }), "🔴 check lint failed"),
+        ("label", json!({ "action": "created", "label": { "name": "bug" } }), "bo created label bug"),
+        ("meta", json!({}), "```json\n{\n  \"sender\": {\n    \"login\": \"bo\"\n  }\n}\n```"),
+    ] {
+        body["sender"] = json!({ "login": "bo" });
+        assert_eq!(
+            convert(&body, &Options { github_event: Some(event), ..Options::default() }).unwrap().text,
+            expected
+        );
+    }
 }
 
 #[test]

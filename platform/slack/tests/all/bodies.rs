@@ -1,4 +1,4 @@
-use hansard_slack::{Error, Options, arguments, parse};
+use hansard_slack::{Error, Options, arguments, parse, to_utf8};
 use serde_json::json;
 
 use crate::{message, render};
@@ -19,6 +19,40 @@ fn every_encoding_gives_the_same_text() {
         assert_eq!(message(body).text, "a & b", "for {}", body.escape_ascii());
     }
     assert_eq!(message(r#"{"text":"100%25 a+b&payload=c"}"#).text, "100%25 a+b&payload=c");
+}
+
+#[test]
+fn declared_charset_is_decoded_or_refused() {
+    let utf16 = |unit: fn(u16) -> [u8; 2]| r#"{"text":"Größe €"}"#.encode_utf16().flat_map(unit).collect();
+    let cases: [(&str, Vec<u8>); 7] = [
+        ("application/json; charset=ISO-8859-1", b"{\"text\":\"Gr\xf6\xdfe \x80\"}".into()),
+        ("application/json; charset=iso-8859-1", r#"{"text":"Größe €"}"#.into()),
+        ("application/json; charset=koi8-r", r#"{"text":"Größe €"}"#.into()),
+        ("application/x-www-form-urlencoded;charset=\"windows-1252\"", "a=b&text=Gr%F6%DFe+%80".into()),
+        ("application/json; charset=utf-16", utf16(u16::to_le_bytes)),
+        ("application/json; charset=utf-16", utf16(u16::to_be_bytes)),
+        ("application/json; charset=UTF-16LE", utf16(u16::to_le_bytes)),
+    ];
+    for (content_type, body) in cases {
+        assert_eq!(message(to_utf8(body, content_type).unwrap()).text, "Größe €", "for {content_type}");
+    }
+    assert_eq!(to_utf8(b"{\"text\":\"\xf0\xd2\"}".into(), "text/plain; charset=koi8-r"), Err(Error::Charset));
+}
+
+#[test]
+fn multipart_form_is_read_and_names_its_files() {
+    let form = |parts: &[(&str, &[u8])], end: &str| {
+        let part = |(head, content): &(&str, &[u8])| {
+            [format!("--b\r\nContent-Disposition: form-data; {head}\r\n\r\n").as_bytes(), content, b"\r\n"].concat()
+        };
+        to_utf8(parts.iter().flat_map(part).chain(end.bytes()).collect(), "multipart/form-data; boundary=\"b\"")
+    };
+    let latin = "name=\"text\"\r\nContent-Type: text/plain; charset=iso-8859-1";
+    assert_eq!(message(form(&[(latin, b"\xe4 & b\r\n--bc+")], "--b--").unwrap()).text, "ä & b\n--bc+");
+    let parts: [(&str, &[u8]); 2] =
+        [("name=\"payload\"; filename=\"a.json\"", br#"{"text":"a"}"#), ("name=\"file\"; filename=\"b.log\"", b"\xff")];
+    assert_eq!(message(form(&parts, "--b--\r\n").unwrap()).text, "a\n_File not posted: b.log_");
+    assert_eq!(form(&parts, ""), Err(Error::Multipart));
 }
 
 #[test]

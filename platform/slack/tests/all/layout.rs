@@ -21,7 +21,7 @@ fn attachment_shows_every_part() {
         _Billing_\n\
         Depth is **900**\n\
         **Site:** Denver\n**Hosts:**\nq1\nq2\n**Tag:** –\n\
-        [Image](https://example.com/g.png) · [Runbook](https://example.com/r)\n\
+        [Image](https://example.com/g.png) · [Runbook](https://example.com/r) · [Acknowledge]\n\
         _monitor_ · _via Pager_";
     assert_eq!(render(json!({ "text": "Heads up", "username": "Pager", "attachments": [attachment] })), expected);
 }
@@ -73,7 +73,7 @@ fn username_follows_the_content_on_one_line() {
 }
 
 #[test]
-fn blocks_replace_the_text() {
+fn blocks_replace_the_text_that_they_repeat() {
     let mrkdwn = |text: &str| json!({ "type": "mrkdwn", "text": text });
     let button =
         json!({ "type": "button", "text": { "type": "plain_text", "text": "Open" }, "url": "https://a.example" });
@@ -88,14 +88,32 @@ fn blocks_replace_the_text() {
         { "type": "context", "elements": [image, mrkdwn("probe 3"), mrkdwn("v2")] },
     ]);
     let expected = "**🔥 Shop is down**\nSince **noon**\n**Code:** 502\n[Open](https://a.example)\n---\n\
-        [Image: graph](https://b.example)\n_soft_ and **hard**\n[Open](https://a.example)\n_probe 3_ · _v2_";
-    assert_eq!(render(json!({ "text": "summary", "blocks": blocks })), expected);
+        [Image: graph](https://b.example)\n_soft_ and **hard**\n[Open](https://a.example)\n\
+        [_Image: graph_](https://b.example) · _probe 3_ · _v2_";
+    assert_eq!(render(json!({ "text": "Shop is down since noon", "blocks": blocks })), expected);
 }
 
 #[test]
-fn text_is_kept_next_to_an_unknown_block() {
-    let blocks = json!([{ "type": "section", "text": "a" }, { "type": "chart", "series": [1] }]);
-    assert_eq!(render(json!({ "text": "summary", "blocks": blocks })), "a\nsummary");
+fn sentence_that_blocks_lack_comes_first() {
+    let blocks = json!([{ "type": "section", "text": "*Disk* is full" }, { "type": "call", "call_id": "R1" }]);
+    let body = json!({ "text": "Disk is full. Call Ann.", "blocks": blocks });
+    assert_eq!(render(body), "Call Ann.\n**Disk** is full\n_(call not shown)_");
+}
+
+#[test]
+fn table_block_becomes_a_table() {
+    let cell = |text: &str| json!({ "type": "raw_text", "text": text });
+    let rows = json!([[cell("Item"), cell("Price")], [cell("*a* | b\nc"), { "type": "raw_number", "value": 12 }]]);
+    let table = json!({ "type": "table", "rows": rows, "column_settings": [null, { "align": "right" }] });
+    let expected = "Prices:\n\n| Item | Price |\n|---|--:|\n| \\*a* \\| b<br>c | 12 |";
+    assert_eq!(render(json!({ "text": "Prices:", "blocks": [table] })), expected);
+    let pasted = json!({ "fallback": "[no preview available]", "blocks": [table] });
+    assert_eq!(render(json!({ "text": "Prices:", "attachments": [pasted] })), expected);
+}
+
+#[test]
+fn card_follows_the_text() {
+    assert_eq!(render(json!({ "text": "Won", "props": { "card": "# Deal\n*ACME*" } })), "Won\n\n**Deal**\n_ACME_");
 }
 
 #[test]

@@ -49,6 +49,15 @@ fn repeated_markup_is_converted_in_linear_time() {
 }
 
 #[test]
+fn repeated_markdown_is_converted_in_linear_time() {
+    let options = Options { max_bytes: usize::MAX, ..Options::default() };
+    for unit in [">", "- ", "*a _b ", "![a](b)", "![", "[a]: b\n", "http://", "a|b\n-|-\n", "`a`b"] {
+        let text = unit.repeat(BODY_BYTES / 16 / unit.len()) + "z";
+        assert!(convert(&json!({ "markdown_text": text }), &options).unwrap().text.contains('z'), "for {unit:?}");
+    }
+}
+
+#[test]
 fn largest_bodies_are_truncated() {
     let list = |item: &str| vec![item; BODY_BYTES / (item.len() + 1)].join(",");
     let bodies = [

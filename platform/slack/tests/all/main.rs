@@ -5,6 +5,7 @@ mod bodies;
 mod history;
 mod layout;
 mod limits;
+mod properties;
 mod text;
 
 use hansard_slack::{Message, Options, parse};

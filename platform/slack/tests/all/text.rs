@@ -39,6 +39,10 @@ fn code_keeps_its_content() {
         ("```error\nat main```", "```\nerror\nat main\n```"),
         ("```json\n{}\n```", "```json\n{}\n```"),
         ("```\nnever closed", "```\nnever closed\n```"),
+        ("~~~\nrm *old* &amp; :x:\n~~~", "```\nrm *old* &amp; :x:\n```"),
+        ("Run:\n\n    rm *old* :x:", "Run:\n\n```\nrm *old* :x:\n```"),
+        ("> ```a\n> b```", "> ```\n> a\n> b\n> ```"),
+        ("**log**\n```a\nb```\nend", "**log**\n```\na\nb\n```\nend"),
         ("``a ` b``", "`` a ` b ``"),
         ("`a `` b`", "``` a `` b ```"),
     ]);
@@ -62,7 +66,7 @@ fn links_are_converted_in_both_spellings() {
 fn other_schemes_are_not_linked() {
     assert_texts(&[("<javascript:run()|x>", "<javascript:run()|x>"), ("[x](file:///a)", "[x](file:///a)")]);
     let attachment = json!({ "title": "a", "title_link": "data:,b", "actions": [{ "text": "c", "url": "ftp://d" }] });
-    assert_eq!(render(json!({ "attachments": [attachment] })), "**a**");
+    assert_eq!(render(json!({ "attachments": [attachment] })), "**a (data:…)**\nc (ftp://d)");
 }
 
 #[test]
@@ -72,7 +76,7 @@ fn markdown_is_recognised_by_its_own_markup() {
         ("**finished** in *two* steps &amp; more", "**finished** in **two** steps & more"),
         ("#### Results\n---\n~~old~~ ~5~ \\*a\\*", "**Results**\n---\n~~old~~ \\~5~ \\*a*"),
         ("`**` *bold*", "`**` **bold**"),
-        ("| a | b |\n|:--|--:|\n| *1* | x\\|y |\nend", "| a | b |\n|:--|--:|\n| _1_ | x\\|y |\n\nend"),
+        ("| a | b |\n|:--|--:|\n| *1* | x\\|y |\n\nend", "| a | b |\n|:--|--:|\n| _1_ | x\\|y |\n\nend"),
     ]);
 }
 
@@ -101,7 +105,7 @@ fn style_that_cannot_be_marked_keeps_its_text() {
     let plain = |text: &str| json!({ "type": "text", "text": text });
     for (elements, expected) in [
         (json!([plain("4111"), bold("1111"), plain("1111")]), "411111111111"),
-        (json!([bold("a"), code("b"), plain("c")]), "abc"),
+        (json!([bold("a"), code("b"), plain("c")]), "**a**`b`\u{200b}c"),
         (json!([bold("a:"), code("b"), plain(".")]), "**a:**`b`."),
         (json!([plain("这是"), bold("重要"), plain("的")]), "这是**重要**的"),
         (json!([bold("a** b")]), "a** b"),
@@ -148,6 +152,30 @@ fn bare_word_mentions_everyone_unless_link_names_is_off() {
     assert!(mentions(json!({ "text": "look, @here.", "link_names": "1" })));
     assert!(!mentions(json!({ "text": "@channel", "link_names": 0 })));
     assert!(!mentions(json!({ "text": "ops@here.example @allison @here/maps `@all`" })));
+}
+
+#[test]
+fn verbatim_text_has_only_explicit_mentions() {
+    let options = Options { mentions: true, ..Options::default() };
+    for (text, is_verbatim, expected) in
+        [("@here @bo", true, false), ("@here @bo", false, true), ("<!here> <@U1>", true, true)]
+    {
+        let object = json!({ "type": "mrkdwn", "text": format!("*To*\n{text}"), "verbatim": is_verbatim });
+        let blocks = json!([{ "type": "section", "text": object, "fields": [object] }, { "type": "context", "elements": [object] }]);
+        let message = convert(&json!({ "text": text, "blocks": blocks }), &options).unwrap();
+        assert_eq!((message.mentions_everyone, !message.references.is_empty()), (expected, expected), "for {text}");
+    }
+}
+
+#[test]
+fn names_and_groups_are_reported_for_lookup() {
+    let text = "@bo.lind, <@U1|ann> <!subteam^S1|@dba> <!subteam^S2> `@code` a@b.example @types/node @all-hands.";
+    let message = convert(&json!({ "text": text }), &Options { mentions: true, ..Options::default() }).unwrap();
+    let found: Vec<_> = message.references.iter().map(|each| (&*each.id, &*each.name, each.is_group)).collect();
+    let expected =
+        [("", "bo.lind", false), ("U1", "ann", false), ("S1", "dba", true), ("S2", "", true), ("", "all-hands", false)];
+    assert_eq!(found, expected);
+    assert_eq!(convert(&json!({ "text": text }), &Options::default()).unwrap().references, []);
 }
 
 #[test]

@@ -1,6 +1,6 @@
 //! Targets for the bodies of incoming webhooks.
 
-use hansard_slack::{MAX_MENTIONS, Options, parse};
+use hansard_slack::{MAX_MENTIONS, Options, parse, to_utf8};
 
 use crate::property::{refused, require};
 use crate::target::{Handled, Target, Verdict};
@@ -33,6 +33,7 @@ fn bodies() -> Vec<Vec<u8>> {
         r#"{"status":"firing","alerts":[{"labels":{"a":"b"},"annotations":{"c":"https://a.example"},
             "startsAt":"2026-01-02T03:04:05Z"},{"status":"resolved"}]}"#,
         r#"{"ref":"refs/heads/a","pusher":{},"repository":{"full_name":"b"},"commits":[{"id":"c","message":"d"}]}"#,
+        "--b\r\nContent-Disposition: form-data; name=\"text\"\r\n\r\na\r\n--b--\r\n",
         "payload=%7B%22text%22%3A%22a%22%7D",
         "text=a&attachments=[{\"text\":\"b\"}]",
     ]
@@ -61,6 +62,8 @@ fn slack_bodies() -> Vec<Vec<u8>> {
             {"type":"user","user_id":"U1"},{"type":"broadcast","range":"here"},{"type":"emoji","name":"fire"}]},
             {"type":"rich_text_preformatted","elements":[{"type":"text","text":"b"}]},
             {"type":"rich_text_list","style":"ordered","offset":2,"elements":[{"elements":[{"text":"c"}]}]}]}]}"#,
+        r#"{"text":"a. @b","blocks":[{"type":"table","rows":[[{"type":"raw_text","text":"a"},null],["c"]]},
+            {"type":"video","title":"d","video_url":"https://a.example"},{"type":"e","f":[{"g":"h"},1]}]}"#,
         r#"{"text":"<!date^1700000000^{date}|a> <!subteam^S1|b> <mailto:c@a.example>","mrkdwn":false,"ts":"1.2"}"#,
     ]
     .map(Into::into)
@@ -100,6 +103,7 @@ fn github_events() -> Vec<Vec<u8>> {
         ("push", r#""ref":"refs/tags/d","forced":true,"commits":[{"id":"e","message":"f\ng","author":{"name":"h"}}]"#),
         ("pull_request", r#""action":"closed","pull_request":{"number":1,"title":"d","merged":true}"#),
         ("", r#""action":"opened","issue":{"number":1,"title":"d","html_url":"https://a.example/1"}"#),
+        ("issue_comment", r#""action":"created","issue":{"number":1,"title":"d"},"comment":{"body":"e\nf"}"#),
         ("release", r#""action":"published","release":{"tag_name":"d","prerelease":true}"#),
         ("workflow_run", r#""workflow_run":{"name":"d","run_number":1,"conclusion":"failure","head_branch":"e"}"#),
     ]
@@ -107,8 +111,17 @@ fn github_events() -> Vec<Vec<u8>> {
     .to_vec()
 }
 
+/// The first byte selects the `Content-Type`.
 fn body(input: &[u8]) -> Verdict {
-    check(input, &Options { max_bytes: MAX_BYTES, ..Options::default() })
+    let content_type = match input {
+        [b'-', ..] => "multipart/form-data; boundary=b",
+        [b't', ..] => "application/x-www-form-urlencoded; charset=iso-8859-1",
+        _ => "",
+    };
+    match to_utf8(input.to_vec(), content_type) {
+        Ok(body) => check(&body, &Options { max_bytes: MAX_BYTES, ..Options::default() }),
+        Err(error) => refused(input, &error),
+    }
 }
 
 fn text(input: &[u8]) -> Verdict {
@@ -136,7 +149,7 @@ fn check(input: &[u8], options: &Options<'_>) -> Verdict {
         format!("the text has {} bytes", text.len())
     })?;
     require(!text.contains(|c: char| c.is_control() && !"\n\t".contains(c)), || format!("a control is in {text:?}"))?;
-    let has_mention = message.mentions_everyone || !message.mentioned.is_empty();
+    let has_mention = message.mentions_everyone || !message.mentioned.is_empty() || !message.references.is_empty();
     require(options.mentions || !has_mention, || "a mention is reported".to_owned())?;
     require(message.mentioned.len() <= MAX_MENTIONS, || format!("{} users are mentioned", message.mentioned.len()))?;
     Ok(Handled::Accepted)

@@ -24,13 +24,13 @@ fn answer(code: u16, word: &str) -> (u16, String) {
 }
 
 #[test]
-fn redelivery_gets_the_first_outcome_whatever_its_body() {
+fn idempotency_key_gets_the_first_outcome_whatever_its_body() {
     let cluster = shared();
     let room = create_room(cluster, "hedda", "redeliveries");
     let hook = Hook::create(cluster, "hedda", &room, "Builds", &[]);
     let elsewhere = hook.url.replace(&cluster.ready.routers[0].url, &cluster.ready.routers[1].url);
     let deliver = |url: &str, id: &str, text: &str| {
-        post_json(url, &[&format!("x-github-delivery: {id}")], &json!({ "text": text }).to_string())
+        post_json(url, &[&format!("idempotency-key: {id}")], &json!({ "text": text }).to_string())
     };
     for (url, text) in [(&hook.url, "first"), (&elsewhere, "first"), (&elsewhere, "changed")] {
         assert_eq!(deliver(url, "1", text), answer(200, "ok"));
@@ -42,6 +42,51 @@ fn redelivery_gets_the_first_outcome_whatever_its_body() {
     assert_eq!(deliver(&hook.url, "2", "changed"), answer(410, "channel_is_archived"), "nothing was posted");
     assert_eq!(deliver(&hook.url, "3", "third"), answer(200, "ok"));
     assert_eq!(texts(cluster, "hedda", &room), ["first", "third"]);
+}
+
+#[test]
+fn events_that_share_an_id_are_each_posted_once() {
+    let cluster = shared();
+    let room = create_room(cluster, "hedda", "events");
+    let hook = Hook::create(cluster, "hedda", &room, "Events", &[]);
+    let headers = ["webhook-id", "x-github-delivery", "x-gitea-delivery", "x-gitlab-event-uuid"];
+    for header in headers.into_iter().chain(headers) {
+        let body = json!({ "text": header }).to_string();
+        assert_eq!(post_json(&hook.url, &[&format!("{header}: 1")], &body), answer(200, "ok"));
+    }
+    // An idempotency key is stored as earlier releases stored every id.
+    for (header, body) in [("idempotency-key: 2", r#"{"text":"old"}"#), ("x-github-delivery: 2", r#"{"text":"new"}"#)] {
+        assert_eq!(post_json(&hook.url, &[header], body), answer(200, "ok"));
+    }
+    // Each of these forms has another boundary.
+    for _ in 0..2 {
+        assert_eq!(Browser::new().request(&["-H", "webhook-id: 3", "-F", "text=form", &hook.url]).code, 200);
+    }
+    assert_eq!(texts(cluster, "hedda", &room), [&headers[..], &["old", "form"]].concat());
+}
+
+#[test]
+fn names_mention_only_members_and_groups() {
+    let cluster = shared();
+    let [owner, member, _stranger] = ["hedda", "hanno", "hauke"].map(|name| Caller::new(cluster, name));
+    let room = owner.room("on call", "PRIVATE", &[&member]);
+    let group = json!({ "name": "hook-oncall", "members": [member.id] });
+    let group = owner.ok("PersonService/CreateCustomGroup", group)["group"].clone();
+    let loud = Hook::create(cluster, "hedda", &room, "Pager", &["--allow-mentions"]);
+    let quiet = Hook::create(cluster, "hedda", &room, "Log", &[]);
+    cluster.wait_applied();
+    let (user, group, none) = (json!([member.id]), json!([group]), Value::Null);
+    let cases = [
+        (&loud, "@Hanno, @hauke: disk full", &user, &none),
+        (&loud, "<@U1|hanno> <!subteam^S1|@hook-oncall>", &user, &group),
+        (&loud, "@hook-oncall", &none, &group),
+        (&quiet, "@hanno @hook-oncall", &none, &none),
+    ];
+    for (hook, text, users, groups) in cases {
+        assert_eq!(hook.post(&json!({ "text": text }).to_string()), answer(200, "ok"));
+        let event = events(cluster, "hedda", &room, "message").pop().unwrap();
+        assert_eq!((&event["mentions"], &event["mentionGroups"]), (users, groups), "for {text}");
+    }
 }
 
 #[test]
