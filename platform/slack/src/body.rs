@@ -10,7 +10,7 @@ const MAX_DEPTH: usize = 32;
 /// The most objects and arrays that are kept. An object takes hundreds of bytes of memory, however short its source.
 const MAX_CONTAINERS: usize = 16_384;
 /// The field with the names of the files in a multipart form, which a webhook cannot post.
-pub(crate) const OMITTED_FILES: &str = "hansard_omitted_files";
+pub(crate) const OMITTED_FILES: &str = "files_not_posted";
 
 pub(crate) struct Body {
     pub(crate) value: Value,

@@ -5,7 +5,7 @@
 
 use std::ops::Range;
 
-use pulldown_cmark::{Alignment, CodeBlockKind, Event, Options, Parser, Tag, TagEnd};
+use pulldown_cmark::{Alignment, CodeBlockKind, Event, LinkType, Options, Parser, Tag, TagEnd};
 
 use crate::document::{Document, Line, Role, Span, Style, scheme_length};
 use crate::escape::{JOINERS, is_word, run_length};
@@ -17,14 +17,22 @@ const MASKS: [(char, char); 6] =
     [('<', '\u{1}'), ('*', '\u{2}'), ('_', '\u{3}'), ('~', '\u{4}'), ('|', '\u{5}'), ('\\', '\u{6}')];
 /// The deepest nesting of quotes in which the web client still renders a list.
 const MAX_QUOTE_DEPTH: usize = 5;
+/// The deepest nesting of links whose labels are joined: an image in a link.
+const MAX_LINK_DEPTH: usize = 2;
+/// How many table cells, and how many bytes of referenced URLs, one byte of source may expand to.
+const MAX_EXPANSION: usize = 4;
 
 /// Adds a text that [`Document::source`] has returned.
 pub(crate) fn add(text: &str, document: &mut Document<'_>) {
     let (source, start) = (mask(text), document.size());
-    let mut reader = Reader { source: &source, document, state: State { is_at_start: true, ..State::default() } };
-    for (event, range) in
-        Parser::new_ext(&source, Options::ENABLE_TABLES | Options::ENABLE_STRIKETHROUGH).into_offset_iter()
-    {
+    let expansion = MAX_EXPANSION * source.len();
+    // The parser fills every row to the width of its header.
+    let columns = source.lines().map(|line| line.matches('|').count()).max().unwrap_or(0);
+    let mut options = Options::ENABLE_STRIKETHROUGH;
+    options.set(Options::ENABLE_TABLES, columns.saturating_mul(source.lines().count()) <= expansion);
+    let state = State { is_at_start: true, reference_bytes_left: expansion, ..State::default() };
+    let mut reader = Reader { source: &source, document, state };
+    for (event, range) in Parser::new_ext(&source, options).into_offset_iter() {
         reader.read(event, range);
     }
     reader.keep_definitions(source.len());
@@ -79,6 +87,8 @@ struct State {
     emphases: Vec<(Style, String)>,
     /// For each open link or image, the index of its first span, its URL and its title.
     links: Vec<(usize, String, String)>,
+    /// Beyond this, a reference to a link definition stays text. The definition is shown in any case.
+    reference_bytes_left: usize,
     quote_depth: usize,
     /// The column of the content of each open list item.
     item_columns: Vec<usize>,
@@ -99,11 +109,11 @@ struct State {
 impl Reader<'_, '_> {
     fn read(&mut self, event: Event<'_>, range: Range<usize>) {
         let is_container = matches!(event, Event::Start(Tag::BlockQuote(_) | Tag::List(_) | Tag::Item));
-        if is_container || !matches!(event, Event::End(_)) {
+        let is_end = matches!(event, Event::End(_));
+        if !is_end {
             self.keep_definitions(range.start);
         }
         let end = range.end;
-        let is_content = !is_container && !matches!(event, Event::End(_));
         match event {
             Event::Start(tag) => self.start(tag, range),
             Event::End(tag) => self.end(tag, range),
@@ -118,7 +128,7 @@ impl Reader<'_, '_> {
             }
             _ => self.state.text.push_str(&self.source[range]),
         }
-        if is_content {
+        if !is_container && !is_end {
             (self.state.read_end, self.state.is_at_start) = (self.state.read_end.max(end), false);
         }
     }
@@ -139,8 +149,14 @@ impl Reader<'_, '_> {
     fn start(&mut self, tag: Tag<'_>, range: Range<usize>) {
         match tag {
             Tag::Emphasis | Tag::Strong | Tag::Strikethrough => return self.start_emphasis(&tag, range),
-            Tag::Link { dest_url, title, .. } | Tag::Image { dest_url, title, .. } => {
+            Tag::Link { link_type, dest_url, title, .. } | Tag::Image { link_type, dest_url, title, .. } => {
                 self.end_text();
+                if link_type != LinkType::Inline {
+                    let Some(left) = self.state.reference_bytes_left.checked_sub(dest_url.len() + title.len()) else {
+                        return self.state.links.push((self.state.spans.len(), String::new(), String::new()));
+                    };
+                    self.state.reference_bytes_left = left;
+                }
                 return self.state.links.push((self.state.spans.len(), unmask(&dest_url), unmask(&title)));
             }
             Tag::TableHead | Tag::TableRow => return self.state.rows.push(Vec::new()),
@@ -287,6 +303,7 @@ impl Reader<'_, '_> {
         self.end_text();
         let Some((start, url, title)) = self.state.links.pop() else { return };
         let (mut label, mut style, mut is_first) = (String::new(), Style::default(), true);
+        let start = if self.state.links.len() < MAX_LINK_DEPTH { start } else { usize::MAX };
         // An image in the label stays a link of its own.
         for span in self.state.spans.split_off(start.min(self.state.spans.len())) {
             if matches!(span.role, Role::Link(_)) {

@@ -10,6 +10,8 @@ use crate::{MAX_MENTIONS, Options, Reference, inline};
 
 /// How many times the size of a message its source may have. Entities and markup shrink, but not by more than this.
 const SOURCE_FACTOR: usize = 8;
+/// What a captured line counts besides its text, in bytes. It bounds the memory for a table of tiny cells.
+const LINE_COST_BYTES: usize = 16;
 /// The longest `username` that is shown, in characters.
 const MAX_LABEL_CHARS: usize = 64;
 /// The longest label of a reference that is repeated for its id, in bytes.
@@ -106,6 +108,9 @@ pub(crate) struct Document<'a> {
     pub(crate) marker: Option<&'static str>,
     /// A lower bound of the size of the text, in bytes.
     size: usize,
+    /// The size of all lines that have been captured, and whether a capture is running.
+    captured_size: usize,
+    is_capturing: bool,
     /// The number of lines up to and including the last footer.
     footer_end: usize,
 }
@@ -126,6 +131,8 @@ impl<'a> Document<'a> {
             labels: HashMap::new(),
             marker: None,
             size: 0,
+            captured_size: 0,
+            is_capturing: false,
             footer_end: 0,
         }
     }
@@ -147,7 +154,9 @@ impl<'a> Document<'a> {
     pub(crate) fn capture(&mut self, add: impl FnOnce(&mut Self)) -> Vec<Line> {
         let (lines, size) = (std::mem::take(&mut self.lines), std::mem::take(&mut self.size));
         let (marker, footer_end) = (self.marker.take(), self.footer_end);
+        let was_capturing = std::mem::replace(&mut self.is_capturing, true);
         add(self);
+        self.is_capturing = was_capturing;
         (self.size, self.marker, self.footer_end) = (size, marker, footer_end);
         std::mem::replace(&mut self.lines, lines)
     }
@@ -196,7 +205,10 @@ impl<'a> Document<'a> {
         if let Some(marker) = self.marker.take() {
             self.line(vec![Span::text(marker)]);
         }
-        if self.is_full() {
+        if self.is_capturing {
+            self.captured_size += size + LINE_COST_BYTES;
+        }
+        if self.is_full() || (self.is_capturing && self.captured_size > self.max_source_bytes()) {
             self.truncated = true;
         } else {
             self.lines.push(line);

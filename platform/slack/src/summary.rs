@@ -59,6 +59,9 @@ pub(crate) fn convert(texts: &[(&Value, Syntax)], blocks: &[Value], links_names:
             _ => {}
         }
     }
+    if matches!((kept.last(), &document.lines[start]), (Some(Line::Text { .. }), Line::Row(_))) {
+        kept.push(Line::Blank);
+    }
     document.insert(start, kept);
 }
 

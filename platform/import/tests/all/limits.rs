@@ -33,8 +33,8 @@ fn long_reply_continues_in_its_own_thread() {
 
 #[test]
 fn split_code_block_is_closed_and_reopened() {
-    let contents =
-        Fixture::slack(json!([plain(0, &format!("```sql\n{}```\nDone", "select *;\n".repeat(2_000)))])).read();
+    let block = json!({ "type": "markdown", "text": format!("```sql\n{}```\nDone", "select *;\n".repeat(2_000)) });
+    let contents = Fixture::slack(json!([message(0, "", json!({ "blocks": [block] }))])).read();
     let [first, second] = contents.texts()[..] else { panic!("the text has two parts") };
     assert!(first.starts_with("```sql\nselect") && first.ends_with("select *;\n```"));
     assert!(second.starts_with(&format!("{CONTINUED}\n\n```sql\nselect")) && second.ends_with("*;\n```\nDone"));

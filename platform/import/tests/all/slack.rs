@@ -131,7 +131,10 @@ fn link_previews_are_dropped_but_forwarded_messages_stay() {
         { "from_url": "https://b.example", "is_share": true, "author_name": "Tom", "text": "Forwarded" },
     ]);
     let contents = Fixture::slack(json!([message(0, "See", json!({ "attachments": attachments }))])).read();
-    assert_eq!((contents.texts(), contents.counts()), (vec!["See\n\n**Tom**\nForwarded"], vec![("link_previews", 1)]));
+    assert_eq!(
+        (contents.texts(), contents.counts()),
+        (vec!["See\n\n**Tom**\nForwarded\n[Original](https://b.example)"], vec![("link_previews", 1)])
+    );
 }
 
 #[test]

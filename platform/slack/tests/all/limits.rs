@@ -55,6 +55,12 @@ fn repeated_markdown_is_converted_in_linear_time() {
         let text = unit.repeat(BODY_BYTES / 16 / unit.len()) + "z";
         assert!(convert(&json!({ "markdown_text": text }), &options).unwrap().text.contains('z'), "for {unit:?}");
     }
+    let nested_images = "![".repeat(8_000) + &"](a)".repeat(8_000);
+    let sparse_table = format!("{}\n{}\n{}", "a|".repeat(500), "-|".repeat(500), "b\n".repeat(500));
+    let references = format!("[a]: https://{}\n\n{}", "b".repeat(300), "[a] ".repeat(300));
+    for text in [nested_images, sparse_table, references] {
+        assert!(convert(&json!({ "markdown_text": text }), &options).unwrap().text.len() < 8 * text.len());
+    }
 }
 
 #[test]
@@ -64,6 +70,7 @@ fn largest_bodies_are_truncated() {
         format!("[{}]", list(r#"{"":0}"#)),
         format!(r#"{{"attachments":[{}]}}"#, list(r#"{"text":"a"}"#)),
         format!(r#"{{"blocks":[{{"type":"context","elements":[{}]}}]}}"#, list("1")),
+        format!(r#"{{"blocks":[{{"type":"table","rows":[{}]}}]}}"#, list(&format!("[{}1]", "1,".repeat(50)))),
         format!(r#"{{"text":"{}"}}"#, list("*a*")),
     ];
     for body in bodies {

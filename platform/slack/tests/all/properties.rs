@@ -24,6 +24,15 @@ fn numbered(template: &str) -> (String, Vec<String>) {
     (text, words)
 }
 
+/// An address that is its own label is written twice, and shown once.
+fn appears_once(word: &str, text: &str) -> bool {
+    let is_own_label = text.split("](").any(|before| {
+        before.rsplit_once("https://").is_some_and(|(_, label)| label.contains(word) && !label.contains(' '))
+    });
+    let count = text.matches(word).count();
+    count == 1 || (count == 2 && is_own_label)
+}
+
 fn of_text(markup: Markup, text: &str, blocks: &[Value]) -> String {
     import(&Parts { markup, text, blocks, attachments: &[], sender: None, notes: &[] }).text
 }
@@ -163,7 +172,7 @@ proptest! {
         for result in [imported.text, convert(&body, &Options::default()).unwrap().text] {
             prop_assert!(!result.contains("hidden"), "{result}");
             for word in &words {
-                prop_assert_eq!(result.matches(word).count(), 1, "{} in {}", word, result);
+                prop_assert!(appears_once(word, &result), "{word} in {result}");
             }
         }
     }
@@ -178,7 +187,7 @@ proptest! {
         for markup in [Markup::Markdown, Markup::Mrkdwn] {
             let result = of_text(markup, &text, &[]);
             for word in &words {
-                prop_assert_eq!(result.matches(word).count(), 1, "{:?}: {} of {:?} in {:?}", markup, word, text, result);
+                prop_assert!(appears_once(word, &result), "{markup:?}: {word} of {text:?} in {result:?}");
             }
         }
     }
