@@ -62,12 +62,14 @@ pub(crate) fn convert(attachment: &Value, document: &mut Document<'_>) {
     let author_style = if is_blank(&title) { Span::bold } else { Span::italic };
     document.line(title.into_iter().map(Span::bold).collect());
     document.line(author.into_iter().map(author_style).collect());
-    match attachment["message_blocks"][0]["message"]["blocks"].as_array() {
-        // A forwarded message has its text and its blocks here.
-        Some(blocks) => summary::convert(&[(&attachment["text"], syntax("text"))], blocks, false, document),
-        None => mrkdwn::add(&attachment["text"], syntax("text"), document),
+    // A forwarded message has its blocks in another field.
+    let forwarded = &attachment["message_blocks"][0]["message"]["blocks"];
+    let own = &attachment["blocks"];
+    let first = if forwarded.is_null() { own } else { forwarded };
+    summary::convert(&[(&attachment["text"], syntax("text"))], json::items(first), true, document);
+    if !forwarded.is_null() && own != forwarded {
+        blocks::convert(json::items(own), document);
     }
-    blocks::convert(json::items(&attachment["blocks"]), document);
     add_fields(&attachment["fields"], syntax("fields"), document);
     if document.size() == start {
         mrkdwn::add(&attachment["fallback"], Syntax::Links, document);

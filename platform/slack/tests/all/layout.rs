@@ -112,6 +112,14 @@ fn table_block_becomes_a_table() {
 }
 
 #[test]
+fn attachment_does_not_repeat_its_blocks() {
+    let blocks = json!([{ "type": "section", "text": "Disk is full" }]);
+    let forwarded = json!({ "text": "Disk is full", "message_blocks": [{ "message": { "blocks": blocks } }] });
+    let attachments = json!([{ "text": "Disk is full", "blocks": blocks }, forwarded]);
+    assert_eq!(render(json!({ "attachments": attachments })), "Disk is full\n\nDisk is full");
+}
+
+#[test]
 fn card_follows_the_text() {
     assert_eq!(render(json!({ "text": "Won", "props": { "card": "# Deal\n*ACME*" } })), "Won\n\n**Deal**\n_ACME_");
 }
