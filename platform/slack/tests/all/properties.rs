@@ -163,8 +163,12 @@ proptest! {
     #![proptest_config(ProptestConfig { failure_persistence: None, ..ProptestConfig::default() })]
 
     #[test]
-    fn every_text_and_address_of_blocks_appears_once(blocks in vec(block(), 0..3), attachments in vec(attachment(), 0..2)) {
-        let (body, words) = numbered(&json!({ "text": WORD, "blocks": blocks, "attachments": attachments }).to_string());
+    fn every_text_and_address_of_blocks_appears_once(
+        blocks in vec(block(), 0..3),
+        attachments in vec(attachment(), 0..2),
+    ) {
+        let template = json!({ "text": WORD, "blocks": blocks, "attachments": attachments });
+        let (body, words) = numbered(&template.to_string());
         let body: Value = serde_json::from_str(&body).unwrap();
         let [blocks, attachments] = ["blocks", "attachments"].map(|name| body[name].as_array().unwrap());
         let text = body["text"].as_str().unwrap();
@@ -179,7 +183,8 @@ proptest! {
 
     #[test]
     fn every_word_of_markup_appears_once(pieces in vec(select(vec![
-        WORD, WORD, WORD, " ", "\n", "\n", "\n\n", "    ", "> ", "- ", "1. ", "# ", "*", "**", "_", "~~", "`", "```", "~~~",
+        WORD, WORD, WORD, " ", "\n", "\n", "\n\n", "    ", "> ", "- ", "1. ", "# ", "*", "**", "_", "~~", "`",
+        "```", "~~~",
         "[", "]", "](", ")", "]: ", "![", " \"", "\"", "<", ">", "<!--", "|", "\n|--|--|\n", "\\", "https://a.example/",
         "[WORD]: WORD\n", "[WORD](WORD \"WORD\")", "---", "===",
     ]), 1..16)) {

@@ -161,7 +161,8 @@ fn verbatim_text_has_only_explicit_mentions() {
         [("@here @bo", true, false), ("@here @bo", false, true), ("<!here> <@U1>", true, true)]
     {
         let object = json!({ "type": "mrkdwn", "text": format!("*To*\n{text}"), "verbatim": is_verbatim });
-        let blocks = json!([{ "type": "section", "text": object, "fields": [object] }, { "type": "context", "elements": [object] }]);
+        let section = json!({ "type": "section", "text": object, "fields": [object] });
+        let blocks = json!([section, { "type": "context", "elements": [object] }]);
         let message = convert(&json!({ "text": text, "blocks": blocks }), &options).unwrap();
         assert_eq!((message.mentions_everyone, !message.references.is_empty()), (expected, expected), "for {text}");
     }
