@@ -109,6 +109,7 @@ pub(super) struct Props {
     #[serde(rename = "removedUsername")]
     pub(super) removed_username: Option<Value>,
     pub(super) attachments: Option<Value>,
+    pub(super) card: Option<Value>,
     pub(super) override_username: Option<Value>,
 }
 

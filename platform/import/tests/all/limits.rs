@@ -33,12 +33,20 @@ fn long_reply_continues_in_its_own_thread() {
 
 #[test]
 fn split_code_block_is_closed_and_reopened() {
-    let contents =
-        Fixture::slack(json!([plain(0, &format!("```sql\n{}```\nDone", "select *;\n".repeat(2_000)))])).read();
+    let block = json!({ "type": "markdown", "text": format!("```sql\n{}```\nDone", "select *;\n".repeat(2_000)) });
+    let contents = Fixture::slack(json!([message(0, "", json!({ "blocks": [block] }))])).read();
     let [first, second] = contents.texts()[..] else { panic!("the text has two parts") };
     assert!(first.starts_with("```sql\nselect") && first.ends_with("select *;\n```"));
     assert!(second.starts_with(&format!("{CONTINUED}\n\n```sql\nselect")) && second.ends_with("*;\n```\nDone"));
     assert_eq!(contents.texts().concat().matches("select *;").count(), 2_000);
+}
+
+#[test]
+fn split_code_block_stays_in_its_quote() {
+    let contents = Fixture::slack(json!([plain(0, &format!("&gt; ```{}```", "*a*".repeat(6_000)))])).read();
+    let [first, second] = contents.texts()[..] else { panic!("the text has two parts") };
+    assert!(first.starts_with("> ```\n> *a*") && first.ends_with("\n> ```"));
+    assert!(second.starts_with(&format!("{CONTINUED}\n\n> ```\n> ")) && second.ends_with("*a*\n> ```"));
 }
 
 #[test]

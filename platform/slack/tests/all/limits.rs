@@ -49,12 +49,28 @@ fn repeated_markup_is_converted_in_linear_time() {
 }
 
 #[test]
+fn repeated_markdown_is_converted_in_linear_time() {
+    let options = Options { max_bytes: usize::MAX, ..Options::default() };
+    for unit in [">", "- ", "*a _b ", "![a](b)", "![", "[a]: b\n", "http://", "a|b\n-|-\n", "`a`b"] {
+        let text = unit.repeat(BODY_BYTES / 16 / unit.len()) + "z";
+        assert!(convert(&json!({ "markdown_text": text }), &options).unwrap().text.contains('z'), "for {unit:?}");
+    }
+    let nested_images = "![".repeat(8_000) + &"](a)".repeat(8_000);
+    let sparse_table = format!("{}\n{}\n{}", "a|".repeat(500), "-|".repeat(500), "b\n".repeat(500));
+    let references = format!("[a]: https://{}\n\n{}", "b".repeat(300), "[a] ".repeat(300));
+    for text in [nested_images, sparse_table, references] {
+        assert!(convert(&json!({ "markdown_text": text }), &options).unwrap().text.len() < 8 * text.len());
+    }
+}
+
+#[test]
 fn largest_bodies_are_truncated() {
     let list = |item: &str| vec![item; BODY_BYTES / (item.len() + 1)].join(",");
     let bodies = [
         format!("[{}]", list(r#"{"":0}"#)),
         format!(r#"{{"attachments":[{}]}}"#, list(r#"{"text":"a"}"#)),
         format!(r#"{{"blocks":[{{"type":"context","elements":[{}]}}]}}"#, list("1")),
+        format!(r#"{{"blocks":[{{"type":"table","rows":[{}]}}]}}"#, list(&format!("[{}1]", "1,".repeat(50)))),
         format!(r#"{{"text":"{}"}}"#, list("*a*")),
     ];
     for body in bodies {
