@@ -70,7 +70,13 @@ impl Client {
 
     /// Returns up to `limit` users who have sent the most messages since `since`. A limit of 0 means 10.
     pub async fn busiest(&self, since: SystemTime, limit: u32) -> Result<ListBusiestResponse, ClientError> {
-        let request = ListBusiestRequest { since: Some(since.into()), limit };
+        let request = ListBusiestRequest { since: Some(since.into()), limit, rooms: false };
+        self.call("hansard.v1.OperatorService/ListBusiest", &request, None).await
+    }
+
+    /// Like [`Client::busiest`], but ranks rooms. A router of release 0.4 or earlier returns users instead.
+    pub async fn busiest_rooms(&self, since: SystemTime, limit: u32) -> Result<ListBusiestResponse, ClientError> {
+        let request = ListBusiestRequest { since: Some(since.into()), limit, rooms: true };
         self.call("hansard.v1.OperatorService/ListBusiest", &request, None).await
     }
 

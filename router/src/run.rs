@@ -104,6 +104,7 @@ async fn start(config: RouterConfig, seams: Seams) -> Result<RouterHandle, Route
     });
     let (stop_health, health_drain) = drain();
     health.set_jobs(crate::jobs::list());
+    hansard_runtime::telemetry::export_metrics(&registry);
     let health_listener =
         serve_health(seams.transport.as_ref(), &config.metrics_listen, health.clone(), registry, health_drain).await?;
 

@@ -48,7 +48,7 @@ pub(crate) enum AbuseCommand {
         #[command(flatten)]
         since: SinceArgs,
     },
-    /// List the users who sent the most messages recently, without message content.
+    /// List the users or rooms with the most messages recently, without message content.
     Busiest(BusiestArgs),
     /// Delete all of a user's recent messages.
     ///

@@ -6,7 +6,7 @@ use std::time::{Duration, UNIX_EPOCH};
 use anyhow::Context;
 use clap::{Args, Subcommand};
 use hansard_client::Client;
-use hansard_client::v1::{AskState, ContentRuleNote, EndingRule, Meeting};
+use hansard_client::v1::{AskState, BlockedHook, ContentRuleNote, EndingRule, Meeting};
 use hansard_runtime::text;
 
 use super::{dry_run, operator};
@@ -42,7 +42,7 @@ pub(crate) enum PolicyCommand {
         #[arg(long, default_value_t = 0, hide_default_value = true, value_name = "VERSION")]
         version: u64,
     },
-    /// Validate a policy, and list the users it would remove from rooms and direct messages.
+    /// Validate a policy, and list the users it would remove from conversations and the webhooks it would block.
     Check {
         /// The policy's TOML file, or `-` for standard input. If omitted, checks the active policy and reports rules
         /// that stopped applying to users in the last 30 days because their groups or zones changed.
@@ -254,12 +254,19 @@ async fn warn_about_missing_reviewers(client: &Client, rules: &[EndingRule]) {
     }
 }
 
+fn warn_about_blocked_hook(BlockedHook { id, room, origin, already_blocked }: &BlockedHook) {
+    let verb = if *already_blocked { "stay" } else { "be" };
+    let text = format!("Webhook {id} in room {room} would {verb} blocked: `webhook_targets` does not allow {origin}");
+    eprintln!("{}", render::printable(&text));
+}
+
 async fn check(client: &Client, options: &ConnectArgs, text: &str) -> anyhow::Result<()> {
     let (mut all, mut ending, mut unreviewed, mut token) = (Vec::new(), Vec::new(), Vec::new(), String::new());
     loop {
         let page = client.check_policy(text, &token).await?;
         ending.extend(page.ending);
         unreviewed.extend(page.unreviewed);
+        page.blocked_hooks.iter().for_each(warn_about_blocked_hook);
         match options.output {
             Output::Json => page.rooms.iter().try_for_each(render::message)?,
             Output::Table => all.extend(page.rooms),

@@ -50,7 +50,8 @@ pub(crate) async fn run(args: NodeArgs) -> Result<Exit> {
         return node_commands::run(command).await;
     }
     let mut settings = settings::load(args.config.as_deref(), &args.flags)?;
-    let telemetry = TelemetryConfig { log: settings.log.clone(), otlp_endpoint: settings.otlp_endpoint.clone() };
+    let (otlp_endpoint, otlp_signals) = (settings.otlp_endpoint.clone(), settings.otlp_signals.clone());
+    let telemetry = TelemetryConfig { log: settings.log.clone(), otlp_endpoint, otlp_signals };
     let config = NodeConfig { restart: settings.auto_repair.then_some(restart), ..config(&mut settings)? };
     config.check()?;
     let transport = settings::transport(&settings.reach)?;
@@ -107,6 +108,7 @@ pub(crate) async fn run(args: NodeArgs) -> Result<Exit> {
     scans.register(&handle.inspector().registry());
     pushes.register(&handle.inspector().registry());
     deliveries.register(&handle.inspector().registry());
+    telemetry::export_metrics(&handle.inspector().registry());
     let export = record.clone().zip(export);
     let export = export.map(|(record, folder)| tokio::spawn(export::host(record, format!("export@{name}"), folder)));
     let file_worker =

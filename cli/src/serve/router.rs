@@ -34,7 +34,8 @@ pub(crate) struct RouterArgs {
 /// Runs a router until it receives a stop signal.
 pub(crate) async fn run(args: RouterArgs) -> Result<Exit> {
     let mut settings = settings::load(args.config.as_deref(), &args.flags)?;
-    let telemetry = TelemetryConfig { log: settings.log.clone(), otlp_endpoint: settings.otlp_endpoint.clone() };
+    let (otlp_endpoint, otlp_signals) = (settings.otlp_endpoint.clone(), settings.otlp_signals.clone());
+    let telemetry = TelemetryConfig { log: settings.log.clone(), otlp_endpoint, otlp_signals };
     let config = config(&mut settings)?;
     config.check().context("bad configuration")?;
     let transport = settings::transport(&settings.reach)?;

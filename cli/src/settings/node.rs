@@ -59,7 +59,8 @@ settings! {
         worker_tls_cert: Option<PathBuf>, "FILE", "", "The certificate for workers that run in this node, with the DNS name worker.hansard.internal";
         worker_tls_key: Option<PathBuf>, "FILE", "", "The private key (PEM) for `worker_tls_cert`";
         log: Option<String>, "FILTER", "", "The log filter, such as info or info,hansard_node=debug [default: info]";
-        otlp_endpoint: Option<String>, "URL", "", "The OTLP collector for traces, such as http://collector:4317 for gRPC or http://collector:4318 for HTTP [default: from the OpenTelemetry environment variables]";
+        otlp_endpoint: Option<String>, "URL", "", "The OTLP collector, such as http://collector:4317 for gRPC or http://collector:4318 for HTTP [default: from the OpenTelemetry environment variables]";
+        otlp_signals: Vec<String>, "SIGNAL,...", "", "Which of traces, metrics and logs to send to the OTLP collector [default: traces, and those that the OpenTelemetry environment variables ask for]";
     }
 }
 

@@ -82,7 +82,8 @@ settings! {
         program_messages_per_second: u32, "N", "0", "Like `messages_per_second`, but for non-browser tokens, such as those of bots and scripts. 0 means unlimited";
         rates: Rates, "table", "", "Rate limits, as a TOML table. Can only be set in the settings file [default: see the protocol documentation]";
         log: Option<String>, "FILTER", "", "The log filter, such as info or info,hansard_router=debug [default: info]";
-        otlp_endpoint: Option<String>, "URL", "", "The OTLP collector for traces, such as http://collector:4317 for gRPC or http://collector:4318 for HTTP [default: from the OpenTelemetry environment variables]";
+        otlp_endpoint: Option<String>, "URL", "", "The OTLP collector, such as http://collector:4317 for gRPC or http://collector:4318 for HTTP [default: from the OpenTelemetry environment variables]";
+        otlp_signals: Vec<String>, "SIGNAL,...", "", "Which of traces, metrics and logs to send to the OTLP collector [default: traces, and those that the OpenTelemetry environment variables ask for]";
     }
     renamed {
         ldap_sync_seconds: formerly, "ldap_look_seconds";

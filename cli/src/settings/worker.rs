@@ -82,7 +82,7 @@ macro_rules! worker_settings {
             }
 
             fn telemetry(&self) -> hansard_runtime::telemetry::TelemetryConfig {
-                hansard_runtime::telemetry::TelemetryConfig { log: Some(self.log.clone()), otlp_endpoint: None }
+                hansard_runtime::telemetry::TelemetryConfig { log: Some(self.log.clone()), ..Default::default() }
             }
         }
     };

@@ -27,6 +27,7 @@ pub(super) async fn serve(
     let metrics = Metrics::new();
     metrics.register_build_info("worker", name, site);
     register(&metrics);
+    telemetry::export_metrics(&metrics);
     let ((_serving, ended), health) = (drain(), Health::new());
     let _probes = match listen {
         Some(address) => {

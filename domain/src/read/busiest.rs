@@ -1,14 +1,16 @@
-//! Finds the users who have written the most since a given time. Returns only counts, for operators who are tracing a
-//! flood.
+//! Finds the users and the rooms with the most entries since a given time. Returns only counts, for operators who are
+//! tracing a flood.
 
 use std::collections::HashMap;
+use std::hash::Hash;
 
 use super::last_us;
-use crate::base::ids::{PersonId, ShardId};
+use crate::base::ids::{PersonId, RoomId, ShardId};
 use crate::crypto::envelope::Body;
 use crate::limits::MAX_PAGE_BYTES;
 use crate::lookup::leaf::leaf;
 use crate::lookup::record::{record, record_size};
+use crate::model::room::Visibility;
 use crate::store::rows::Rows;
 
 /// The maximum number of entries to read: about one second of a flood, or a day on most shards.
@@ -30,6 +32,12 @@ impl Written {
         self.messages + self.others
     }
 
+    fn add(&mut self, other: &Self) {
+        self.messages += other.messages;
+        self.others += other.others;
+        self.bytes += other.bytes;
+    }
+
     /// Extrapolates from a sample of `seen` entries to `all` entries.
     fn scaled(&self, all: u64, seen: u64) -> Self {
         let scaled = |number: u64| {
@@ -40,15 +48,52 @@ impl Written {
 }
 
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
-pub struct Busiest {
-    /// The users and their counts, most active first.
-    pub people: Vec<(PersonId, Written)>,
+pub struct Busiest<K> {
+    /// The users or rooms and their counts, most active first.
+    pub ranked: Vec<(K, Written)>,
     /// Whether the counts are extrapolated from evenly spread samples, because there were too many entries.
     pub is_estimate: bool,
 }
 
 /// Returns the `limit` users with the most room entries in a shard's audit log since `since_us`.
-pub fn busiest<R: Rows>(rows: &R, shard: ShardId, since_us: i64, limit: usize) -> Result<Busiest, R::Error> {
+pub fn busiest<R: Rows>(rows: &R, shard: ShardId, since_us: i64, limit: usize) -> Result<Busiest<PersonId>, R::Error> {
+    let (people, is_estimate) = count(rows, shard, since_us, |person, _| person)?;
+    Ok(Busiest { ranked: rank(people, limit), is_estimate })
+}
+
+/// Returns the `limit` rooms in which users have written the most since `since_us`. All DMs count as the one room
+/// `None`, because a DM's id is derived from its two users, and so reveals them.
+pub fn busiest_rooms<R: Rows>(
+    rows: &R,
+    shard: ShardId,
+    since_us: i64,
+    limit: usize,
+) -> Result<Busiest<Option<RoomId>>, R::Error> {
+    let (counted, is_estimate) = count(rows, shard, since_us, |_, room| room)?;
+    let mut rooms: HashMap<_, Written> = HashMap::new();
+    for (id, written) in counted {
+        // A refusal can name a room that does not exist.
+        if let Some(room) = super::room(rows, id)? {
+            rooms.entry((room.visibility != Visibility::Direct).then_some(id)).or_default().add(&written);
+        }
+    }
+    Ok(Busiest { ranked: rank(rooms, limit), is_estimate })
+}
+
+fn rank<K: Copy + Ord>(counts: HashMap<K, Written>, limit: usize) -> Vec<(K, Written)> {
+    let mut ranked = Vec::from_iter(counts);
+    ranked.sort_unstable_by_key(|(key, written)| (u64::MAX - written.entries(), *key));
+    ranked.truncate(limit);
+    ranked
+}
+
+/// Counts users' room entries by `key`. Also returns whether the counts are estimates.
+fn count<R: Rows, K: Eq + Hash>(
+    rows: &R,
+    shard: ShardId,
+    since_us: i64,
+    key: impl Fn(PersonId, RoomId) -> K,
+) -> Result<(HashMap<K, Written>, bool), R::Error> {
     let size = record_size(rows)?;
     let first = match last_us(rows)? < since_us {
         true => size,
@@ -56,17 +101,15 @@ pub fn busiest<R: Rows>(rows: &R, shard: ShardId, since_us: i64, limit: usize) -
     };
     let (all, is_estimate) = (size - first, size - first > MAX_SAMPLED_ENTRIES);
     let stride = all / (MAX_SAMPLED_ENTRIES / SAMPLE_LEN);
-    let (mut people, mut seen, mut at): (HashMap<PersonId, Written>, _, _) = (HashMap::new(), 0, first);
+    let (mut counts, mut seen, mut at): (HashMap<K, Written>, _, _) = (HashMap::new(), 0, first);
     while at < size {
         let entries = record(rows, shard, at, SAMPLE_LEN as usize, MAX_PAGE_BYTES)?;
         let read = entries.len() as u64;
         seen += read;
         for entry in entries {
             let header = &entry.header;
-            if header.room.is_none() || header.actor == PersonId::SYSTEM {
-                continue;
-            }
-            let written = people.entry(header.actor).or_default();
+            let Some(room) = header.room.filter(|_| header.actor != PersonId::SYSTEM) else { continue };
+            let written = counts.entry(key(header.actor, room)).or_default();
             match header.kind.is_message() {
                 true => written.messages += 1,
                 false => written.others += 1,
@@ -77,10 +120,7 @@ pub fn busiest<R: Rows>(rows: &R, shard: ShardId, since_us: i64, limit: usize) -
         }
         at += if is_estimate { stride } else { read.max(1) };
     }
-    let mut people: Vec<_> = people.into_iter().map(|(person, written)| (person, written.scaled(all, seen))).collect();
-    people.sort_unstable_by_key(|(person, written)| (u64::MAX - written.entries(), *person));
-    people.truncate(limit);
-    Ok(Busiest { people, is_estimate })
+    Ok((counts.into_iter().map(|(key, written)| (key, written.scaled(all, seen))).collect(), is_estimate))
 }
 
 /// Returns the index of the first entry at or after `since_us`, by binary search: times increase with the index.
@@ -104,7 +144,7 @@ mod tests {
     use crate::proposal::command::Action;
     use crate::testkit::{ANN, BOB, ROOM, SHARD, World, command};
 
-    fn found(world: &World, since_us: i64, limit: usize) -> Busiest {
+    fn found(world: &World, since_us: i64, limit: usize) -> Busiest<PersonId> {
         let Ok(found) = busiest(&world.rows, SHARD, since_us, limit);
         found
     }
@@ -124,11 +164,11 @@ mod tests {
         let edit = Action::EditMessage { room: ROOM, target: seq };
         world.run(ANN, edit, &Content::text("hello again")).unwrap();
         let result = found(&world, since_us, 10);
-        let numbers: Vec<_> = result.people.iter().map(|(author, it)| (*author, it.messages, it.others)).collect();
+        let numbers: Vec<_> = result.ranked.iter().map(|(author, it)| (*author, it.messages, it.others)).collect();
         assert_eq!((numbers, result.is_estimate), (vec![(BOB, 3, 0), (ANN, 1, 1)], false));
-        assert!(result.people.iter().all(|(_, written)| written.bytes > 0));
-        assert_eq!(found(&world, since_us, 1).people, result.people[..1]);
-        assert_eq!(found(&world, 0, 1).people[0].0, ANN);
+        assert!(result.ranked.iter().all(|(_, written)| written.bytes > 0));
+        assert_eq!(found(&world, since_us, 1).ranked, result.ranked[..1]);
+        assert_eq!(found(&world, 0, 1).ranked[0].0, ANN);
     }
 
     // Promise throttle-stops-spam.
@@ -146,7 +186,7 @@ mod tests {
         }
         let result = found(&world, 0, 10);
         assert!(result.is_estimate);
-        let [(BOB, bob), (ANN, ann)] = result.people[..] else { panic!("{result:?}") };
+        let [(BOB, bob), (ANN, ann)] = result.ranked[..] else { panic!("{result:?}") };
         let is_close = |number: u64, wanted: u64| number.abs_diff(wanted) < wanted / 50;
         let all = batches * each;
         assert!(is_close(bob.messages, all / 4 * 3) && is_close(ann.messages, all / 4), "{result:?}");

@@ -50,7 +50,7 @@ pub mod unread;
 pub mod unread_summary;
 
 pub use attached::{Attached, attached};
-pub use busiest::{Busiest, Written, busiest};
+pub use busiest::{Busiest, Written, busiest, busiest_rooms};
 pub use facts::{facts, first_outcome, membership};
 pub use feed::{feed, room_head};
 pub use file::{file, file_state, if_clean};

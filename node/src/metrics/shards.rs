@@ -84,6 +84,7 @@ pub(super) fn encode(node: &Node, state_bytes: u64, encoder: &mut DescriptorEnco
     for (name, help, reading) in READINGS {
         encode_per_shard(encoder, name, help, hosted.iter().map(|replica| (replica.id(), reading(node, replica))))?;
     }
+    encode_follower_lags(node, &hosted, encoder)?;
     let help = "Estimated size of the shard's state on disk in bytes";
     let bytes = shares(state_bytes, &hosted);
     encode_per_shard(
@@ -112,6 +113,24 @@ pub(super) fn encode(node: &Node, state_bytes: u64, encoder: &mut DescriptorEnco
     for shard in hosted.iter().map(Replica::id) {
         let labels = [("shard", shard.to_string()), ("name", name_of(&view, shard))];
         ConstGauge::new(1i64).encode(names.encode_family(&labels)?)?;
+    }
+    Ok(())
+}
+
+fn encode_follower_lags(node: &Node, hosted: &[Replica], encoder: &mut DescriptorEncoder<'_>) -> fmt::Result {
+    let (help, kind) =
+        ("Entries by which a follower lags; reported by the leader", ConstGauge::new(0i64).metric_type());
+    let mut samples = encoder.encode_descriptor("node_replica_lag_entries", help, None, kind)?;
+    for replica in hosted {
+        for (follower, entries) in replica_reports::follower_lags(&node.member, replica) {
+            // A node and its replacement can have the same name.
+            let labels = [
+                ("shard", replica.id().to_string()),
+                ("replica", follower.name),
+                ("replica_id", follower.id.to_string()),
+            ];
+            ConstGauge::new(entries as i64).encode(samples.encode_family(&labels)?)?;
+        }
     }
     Ok(())
 }

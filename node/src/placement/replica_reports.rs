@@ -3,10 +3,7 @@
 //! A leader knows only which entries its followers once acknowledged, not whether they still have them or have applied
 //! them.
 
-use std::{
-    collections::{BTreeMap, BTreeSet},
-    time::Duration,
-};
+use std::{collections::BTreeMap, time::Duration};
 
 use bytes::Bytes;
 use futures_util::future::join_all;
@@ -15,6 +12,7 @@ use hansard_proto::{cluster::v1 as wire, convert::bytes};
 
 use crate::{
     member::{ClusterMember, ReplicaReport},
+    raft::NodeInfo,
     shard::Replica,
 };
 
@@ -93,15 +91,20 @@ pub(crate) fn of_peers(node: &ClusterMember, shard: ShardId) -> BTreeMap<NodeId,
     node.registry.replica_reports(shard, REPORT_TTL)
 }
 
-/// Returns the number of entries by which the slowest follower lags, according to this leader's replication progress or
-/// the follower's own report. Returns `None` if this replica is not the leader.
+/// Returns the number of entries by which each follower lags, according to this leader's replication progress or the
+/// follower's own report. Returns none if this replica is not the leader.
+pub(crate) fn follower_lags(node: &ClusterMember, replica: &Replica) -> Vec<(NodeInfo, u64)> {
+    let (status, reports) = (replica.status(), of_peers(node, replica.id()));
+    let followers = status.voters.into_iter().chain(status.learners).filter(|member| member.id != node.local.id);
+    let with_lag = |follower: NodeInfo| {
+        let reported = reports.get(&follower.id).map_or(0, |report| report.lag_entries);
+        replica.lag_of(follower.id).map(|missing| (follower, missing.max(reported)))
+    };
+    followers.filter_map(with_lag).collect()
+}
+
+/// Returns the number of entries by which the slowest follower lags, or `None` if this replica is not the leader.
 pub(crate) fn replication_lag(node: &ClusterMember, replica: &Replica) -> Option<u64> {
     let replication_lag = replica.lag().replication?;
-    let status = replica.status();
-    let members: BTreeSet<NodeId> = status.voters.iter().chain(&status.learners).map(|member| member.id).collect();
-    let lag_entries = of_peers(node, replica.id())
-        .into_iter()
-        .filter(|(id, _)| members.contains(id))
-        .map(|(_, held)| held.lag_entries);
-    Some(lag_entries.fold(replication_lag, u64::max))
+    Some(follower_lags(node, replica).into_iter().map(|(_, entries)| entries).fold(replication_lag, u64::max))
 }

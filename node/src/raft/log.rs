@@ -8,6 +8,7 @@ use std::sync::{Arc, Mutex};
 
 use hansard_domain::bug::{self, Bug};
 use hansard_failpoint::{self as failpoint, Point};
+use hansard_runtime::telemetry::{self, Parents, Phase};
 use hansard_storage::{LogEntry, ShardLog};
 use openraft::storage::{IOFlushed, LogState, RaftLogReader, RaftLogStorage};
 
@@ -37,16 +38,26 @@ impl LogStore {
         LogStore { log, read_bytes, local_proposals: Arc::default() }
     }
 
-    fn remember(&self, entry: &Entry) {
-        let Payload::Normal(proposal) = entry.payload() else { return };
-        if proposal.decoded.is_none() {
-            return;
-        }
+    /// Keeps and returns an entry's proposal, if this node made it.
+    fn remember<'a>(&self, entry: &'a Entry) -> Option<&'a Proposal> {
+        let Payload::Normal(proposal @ Proposal { decoded: Some(_), .. }) = entry.payload() else { return None };
         let mut local_proposals = self.local_proposals.lock().expect("lock not poisoned");
         if local_proposals.len() == MAX_LOCAL_PROPOSALS {
             local_proposals.pop_front();
         }
         local_proposals.push_back((entry.position(), proposal.clone()));
+        Some(proposal)
+    }
+
+    /// Returns the spans of the traced commands in `entries` that have not been applied yet.
+    #[inline]
+    pub(super) fn spans_of(&self, entries: &[Entry]) -> Parents {
+        if !telemetry::is_tracing() {
+            return Parents::default();
+        }
+        let local_proposals = self.local_proposals.lock().expect("lock not poisoned");
+        let among = local_proposals.iter().filter(|(id, _)| entries.iter().any(|entry| entry.position() == *id));
+        Parents::merge(among.map(|(_, proposal)| &proposal.spans))
     }
 
     fn recall(&self, id: LogId) -> Option<Proposal> {
@@ -197,10 +208,13 @@ impl RaftLogStorage<Types> for LogStore {
         I: IntoIterator<Item = Entry> + Send,
         I::IntoIter: Send,
     {
+        let mut fsync = Phase::default();
         let entries: Vec<LogEntry> = entries
             .into_iter()
             .map(|entry| {
-                self.remember(&entry);
+                if let Some(proposal) = self.remember(&entry) {
+                    fsync.absorb(proposal.spans.start("fsync"));
+                }
                 entry.to_stored()
             })
             .collect();
@@ -210,6 +224,7 @@ impl RaftLogStorage<Types> for LogStore {
             return Ok(());
         }
         let flushed = move |result| {
+            drop(fsync);
             failpoint::pass(Point::AppendFlushed);
             callback.io_completed(result);
         };

@@ -11,6 +11,7 @@ use futures_util::{Stream, StreamExt};
 use hansard_domain::ShardId;
 use hansard_proto::cluster::v1::consensus_request::Call;
 use hansard_proto::cluster::v1::consensus_response::Answer;
+use hansard_runtime::telemetry::Phase;
 use openraft::errors::{NetworkError, RPCError, ReplicationClosed, StreamingError, Unreachable};
 use openraft::network::{RPCOption, RaftNetworkFactory, RaftNetworkV2};
 use openraft::raft::{
@@ -21,6 +22,7 @@ use openraft::raft::{
 use super::{
     admission::Admission,
     entry::Entry,
+    log::LogStore,
     node_info::Member,
     peers::{Peer, PeerError, Peers, Pending},
     pipeline::Pipeline,
@@ -39,6 +41,7 @@ type AppendResponses<'s> = BoxStream<'s, Result<AppendResult<Types>, RPCError<Ty
 /// Creates one shard's clients for other nodes.
 pub struct Network {
     shard: ShardId,
+    log: LogStore,
     peers: Arc<Peers>,
     transfers: Arc<Transfers>,
     window: usize,
@@ -52,13 +55,14 @@ impl Network {
     /// without a response.
     pub fn new(
         shard: ShardId,
+        log: LogStore,
         peers: Arc<Peers>,
         transfers: Arc<Transfers>,
         window: usize,
         timeout: Duration,
         admission: Admission,
     ) -> Network {
-        Network { shard, peers, transfers, window, timeout, admission, delivered: Arc::default() }
+        Network { shard, log, peers, transfers, window, timeout, admission, delivered: Arc::default() }
     }
 }
 
@@ -68,6 +72,7 @@ impl RaftNetworkFactory<Types> for Network {
     async fn new_client(&mut self, target: u64, member: &Member) -> Client {
         Client {
             shard: self.shard,
+            log: self.log.clone(),
             peer: self.peers.peer(&member.node(target)),
             ticks: self.peers.ticks,
             transfers: self.transfers.clone(),
@@ -82,6 +87,7 @@ impl RaftNetworkFactory<Types> for Network {
 /// One shard's client for one other node.
 pub struct Client {
     pub(super) shard: ShardId,
+    log: LogStore,
     peer: Arc<Peer>,
     pub(super) ticks: Ticks,
     pub(super) transfers: Arc<Transfers>,
@@ -98,6 +104,7 @@ pub(super) struct InFlight {
     committed: u64,
     /// The total size of the append's entries.
     pub(super) bytes: usize,
+    replicate: Phase,
 }
 
 impl Client {
@@ -111,18 +118,25 @@ impl Client {
             return Err(rpc_error(PeerError::NotAdmitted));
         }
         let sent = request.entries.last().map(Entry::position).or(request.prev_log_id);
-        let append = wire::from_append(request, commit);
+        let mut replicate = self.log.spans_of(&request.entries).start("replicate");
+        replicate.set("replica", || self.peer.node().name);
+        replicate.set("site", || self.peer.node().site);
+        let mut append = wire::from_append(request, commit);
+        append.timed = replicate.is_recording();
         let bytes = append.entries.iter().map(Bytes::len).sum();
-        let pending = self.peer.send(self.shard, Call::Append(append), self.timeout).await.map_err(rpc_error)?;
+        let pending = self.peer.send(self.shard, Call::Append(append), self.timeout).await;
+        let pending = pending.inspect_err(|error| replicate.fail(error)).map_err(rpc_error)?;
         let committed = request.leader_commit.as_ref().map_or(0, |committed| committed.index);
-        Ok(InFlight { pending, sent, committed, bytes })
+        Ok(InFlight { pending, sent, committed, bytes, replicate })
     }
 
     pub(super) async fn append_response(&self, in_flight: InFlight) -> Result<AppendResult<Types>, RPCError<Types>> {
-        let InFlight { pending, sent, committed, .. } = in_flight;
-        let Answer::Append(response) = pending.into_response().await.map_err(rpc_error)? else {
-            return Err(unexpected_response());
-        };
+        let InFlight { pending, sent, committed, mut replicate, .. } = in_flight;
+        let answer = pending.into_response().await.inspect_err(|error| replicate.fail(error));
+        let Answer::Append(response) = answer.map_err(rpc_error)? else { return Err(unexpected_response()) };
+        if response.held_us > 0 {
+            replicate.end_round_trip("follower_fsync", Duration::from_micros(response.held_us.into()));
+        }
         let response = wire::to_appended(response, sent).map_err(|e| network_error(&e))?;
         match &response {
             Ok(Some(matched)) if matched.index + CATCH_UP_LAG >= committed => self.delivered.caught_up(self.peer.id()),

@@ -6,6 +6,7 @@ use std::sync::Arc;
 use bytes::Bytes;
 use hansard_domain::meta::{MetaBatch, MetaOutcome};
 use hansard_domain::{Batch, Outcome};
+use hansard_runtime::telemetry::Parents;
 
 /// A decoded batch, as the state machine applies it.
 #[derive(Clone, Debug)]
@@ -22,14 +23,14 @@ pub struct Proposal {
     pub payload: Bytes,
     /// The decoded batch, if this node proposed it.
     pub decoded: Option<Decoded>,
-    /// The tracing spans of the batch's traced commands. Each gets a child span for the apply.
-    pub spans: Vec<tracing::Span>,
+    /// The spans of the batch's traced commands. Each gets children for the fsync, the replication and the apply.
+    pub spans: Parents,
 }
 
 impl Proposal {
     /// Creates a proposal from a payload that was read from the log or the wire.
     pub fn stored(payload: Bytes) -> Proposal {
-        Proposal { payload, decoded: None, spans: Vec::new() }
+        Proposal { payload, decoded: None, spans: Parents::default() }
     }
 }
 

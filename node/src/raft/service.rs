@@ -17,6 +17,7 @@ use hansard_proto::cluster::v1::consensus_response::Answer;
 use hansard_runtime::net::Coalesced;
 use openraft::raft::VoteResponse;
 use tokio::sync::{Semaphore, mpsc};
+use tokio::time::Instant;
 use tokio_stream::wrappers::ReceiverStream;
 use tonic::Status;
 
@@ -192,14 +193,16 @@ async fn run_appends(group: Group, mut appends: mpsc::Receiver<(u64, wire::Appen
 
 /// Processes one append. Returns the response, and whether the group has stopped.
 async fn append_one(group: Group, id: u64, append: wire::Append) -> (wire::ConsensusResponse, bool) {
+    let arrived = append.timed.then(Instant::now);
     let request = match convert::to_append(append) {
         Ok(request) => request,
         Err(error) => return (unavailable(id, &error), false),
     };
     match group.append_entries(request).await {
         Ok(result) => {
+            let held_us = arrived.map_or(0, |at| u32::try_from(at.elapsed().as_micros()).unwrap_or(u32::MAX));
             failpoint::pass(Point::AppendAnswer);
-            let answer = Answer::Append(convert::from_appended(&result));
+            let answer = Answer::Append(wire::Appended { held_us, ..convert::from_appended(&result) });
             (wire::ConsensusResponse { id, answer: Some(answer) }, false)
         }
         Err(error) => (unavailable(id, &error), true),

@@ -12,6 +12,7 @@ use hansard_domain::meta::MetaView;
 use hansard_domain::read::room_list::ListChange;
 use hansard_domain::{Action, Command, ShardId};
 use hansard_failpoint::{self as failpoint, Point};
+use hansard_runtime::telemetry::Parents;
 use hansard_storage::{AppliedMark, ShardRows, ShardStore};
 use openraft::storage::{ApplyResponder, EntryResponder, RaftStateMachine};
 use tokio::sync::watch;
@@ -55,7 +56,7 @@ pub struct StateMachine {
 struct CommitGroup {
     batches: Vec<Decoded>,
     bytes: usize,
-    spans: Vec<tracing::Span>,
+    spans: Parents,
     /// For each entry in log order: whether it has a batch, and the responder of the waiting caller.
     entries: Vec<(bool, Option<ApplyResponder<Types>>)>,
     last: Option<LogId>,
@@ -132,7 +133,9 @@ impl StateMachine {
                     proposal = reload(&self.store.log(), position)?;
                 }
                 group.bytes += proposal.payload.len();
-                group.spans.extend(proposal.spans);
+                if !proposal.spans.is_empty() {
+                    group.spans = Parents::merge([&group.spans, &proposal.spans]);
+                }
                 let decoded = match proposal.decoded {
                     Some(decoded) => decoded,
                     None => self.machine.decode(&proposal.payload).map_err(invalid)?,
@@ -151,9 +154,10 @@ impl StateMachine {
     fn commit(&mut self, group: CommitGroup) -> io::Result<()> {
         let Some(last) = group.last else { return Ok(()) };
         let (term, index) = parts(&last);
-        let entries = group.entries.len();
-        let apply = |commit| tracing::debug_span!(parent: commit, "apply", shard = %self.shard, index, entries);
-        let _applies: Vec<tracing::Span> = group.spans.iter().map(apply).collect();
+        let mut apply = group.spans.start("apply");
+        apply.set("shard", || self.shard.to_string());
+        apply.set("index", || index as i64);
+        apply.set("entries", || group.entries.len() as i64);
         let started = Instant::now();
         let had_batches = !group.batches.is_empty();
         let erases = group.erases();
@@ -180,6 +184,7 @@ impl StateMachine {
         self.progress.advance(term, index, self.machine.record());
         self.progress.cache_bytes.store(self.machine.cache_bytes(), Ordering::Relaxed);
         self.progress.timings().applies.observe(started.elapsed());
+        drop(apply);
         failpoint::pass(Point::Applied);
         let mut outcomes = effects.outcomes.into_iter();
         for (has_batch, responder) in group.entries {

@@ -50,6 +50,7 @@ pub(super) fn from_append(request: &AppendEntriesRequest<Types>, committed: Opti
         previous: request.prev_log_id.as_ref().map(from_log_id),
         committed: committed.as_ref().map(from_log_id),
         entries: request.entries.iter().map(|entry| entry.to_stored().encoded()).collect(),
+        timed: false,
     }
 }
 
@@ -88,7 +89,7 @@ pub(super) fn from_appended(result: &AppendResult<Types>) -> wire::Appended {
         Err(AppendError::Conflict { log_id, hint: _ }) => Outcome::Conflict(from_log_id(log_id)),
         Err(AppendError::HigherVote(vote)) => Outcome::Higher(from_vote(vote)),
     };
-    wire::Appended { outcome: Some(outcome) }
+    wire::Appended { outcome: Some(outcome), held_us: 0 }
 }
 
 /// Decodes the response to an append whose last log id was `sent`.

@@ -8,6 +8,7 @@ use std::time::Duration;
 
 use hansard_domain::{Action, Content, Facts, LoadedFacts, Outcome, PersonId, Refusal, RequestId, RuleId, read};
 use hansard_failpoint::{self as failpoint, Point};
+use hansard_runtime::telemetry::Parents;
 use hansard_storage::Store;
 use tokio::sync::Semaphore;
 
@@ -200,7 +201,7 @@ impl ShardHandle {
     /// # Errors
     /// Fails with an unknown outcome if no off-site replica confirms in time.
     pub(crate) async fn wait_for_offsite(&self) -> Result<(), ProposeError> {
-        self.guard.wait_for_offsite(self.last_index(), 1).await
+        self.guard.wait_for_offsite(self.last_index(), 1, Parents::current()).await
     }
 
     /// Returns a handle that shows whether this shard's acks are provisional.

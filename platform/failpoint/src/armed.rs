@@ -54,7 +54,8 @@ fn fire(point: Point, action: &str) -> io::Result<()> {
 }
 
 /// Configures the fail points from the file that the variable [`CONTROL`] names, now and whenever the file changes.
-/// Returns `false` if the variable is not set, in which case no point fires.
+/// Returns `false` if the variable is not set, in which case no point fires. `{pid}` in the path stands for the process
+/// id, so that processes with the same environment can be controlled separately.
 ///
 /// Each line configures one point in the syntax of the `fail` crate. For example, `log-sync=2*off->1*return(crash)`
 /// crashes the process when it reaches that point for the third time.
@@ -62,7 +63,8 @@ fn fire(point: Point, action: &str) -> io::Result<()> {
 /// # Panics
 /// Panics if a line is invalid.
 pub fn listen() -> bool {
-    let Some(path) = env::var_os(CONTROL).map(PathBuf::from) else { return false };
+    let Ok(path) = env::var(CONTROL) else { return false };
+    let path = PathBuf::from(path.replace("{pid}", &process::id().to_string()));
     eprintln!("hansard: fail points are enabled for testing");
     LISTENING.store(true, Ordering::Relaxed);
     let mut armed = BTreeMap::new();

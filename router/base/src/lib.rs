@@ -20,4 +20,5 @@ pub mod refuse;
 pub mod requests;
 pub mod seams;
 pub mod sessions;
+pub mod trace;
 pub mod upstream;

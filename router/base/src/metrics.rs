@@ -4,13 +4,14 @@ use std::time::Duration;
 
 use hansard_proto::cluster::v1::node_reply::Outcome;
 use hansard_proto::rpc::Status;
-use hansard_proto::status;
 use hansard_runtime::Metrics as Registry;
 use prometheus_client::encoding::EncodeLabelSet;
 use prometheus_client::metrics::counter::Counter;
 use prometheus_client::metrics::family::Family;
 use prometheus_client::metrics::gauge::Gauge;
 use prometheus_client::metrics::histogram::{Histogram, exponential_buckets};
+
+use crate::trace;
 
 /// A label for the reason of a refusal, from a fixed set of constants.
 #[derive(Debug, Clone, PartialEq, Eq, Hash, EncodeLabelSet)]
@@ -192,8 +193,7 @@ impl Metrics {
 
     /// Increments the counter for the status's reason, or for its code if it has no reason.
     pub fn count(family: &Family<ReasonLabel, Counter>, status: &Status) {
-        let reason = status::reason_of(status).unwrap_or_else(|| format!("{:?}", status::code_of(status)));
-        family.get_or_create(&ReasonLabel { reason }).inc();
+        family.get_or_create(&ReasonLabel { reason: trace::reason(status) }).inc();
     }
 
     pub fn sign_in_refused(&self, reason: &str) {

@@ -22,6 +22,7 @@ use hansard_router_base::pace::Pace;
 use hansard_router_base::principal::Principal;
 use hansard_router_base::reason;
 use hansard_router_base::requests::proposal::{Committed, Proposal};
+use hansard_router_base::trace;
 use hansard_router_base::upstream::{Caller, Conn, FailedAttempt};
 use hansard_router_session::codec::Tag;
 use hansard_router_session::codec::spelling::Spelling;
@@ -315,10 +316,10 @@ impl Performer {
     /// Releases everything that the session held.
     pub(super) fn leave(&mut self, session: &Session) {
         self.inbox.abandon();
-        self.work
-            .iter_mut()
-            .flat_map(|work| work.flights.drain())
-            .for_each(|flight| flight.ticket.conn.forget(flight.ticket.call));
+        for flight in self.work.iter_mut().flat_map(|work| work.flights.drain()) {
+            telemetry::fail(&flight.span, "SESSION_ENDED");
+            flight.ticket.conn.forget(flight.ticket.call);
+        }
         for room in session.follows().into_iter().flat_map(|follows| follows.rooms()) {
             self.connection.edge.hubs.detach(room, self.inbox.session, self.connection.edge.upstream.as_ref());
         }
@@ -335,11 +336,12 @@ impl Performer {
     /// Queues a proposal, in the order in which the client sent it.
     fn propose(&mut self, proposal: Proposal, spelling: Spelling) {
         let (Some(who), Some(pace)) = (&self.principal, &self.pace) else { return };
+        let span = trace::proposal(Some(&proposal.request), Some(&proposal.room));
         if let Some(wait) = self.connection.edge.paced(who, pace, &proposal.action) {
+            span.record("paused_ms", wait.as_secs_f64() * 1e3);
             self.paused = Some(Instant::now() + wait);
         }
         let (tag, started) = (Tag { request: proposal.request, room: proposal.room, spelling }, Instant::now());
-        let span = tracing::debug_span!("propose");
         let traceparent = telemetry::traceparent(&span);
         let work = self.work.get_or_insert_default();
         let number = work.flights.number();
@@ -381,7 +383,7 @@ impl Performer {
         let span = tracing::debug_span!("call", method = unary::method(&call.method).unwrap_or("unknown"));
         let work = async move {
             let result = unary::call_any(&edge, &who, session, &call.method, call.body).await;
-            Done::Reply(call.id, reserve, result)
+            Done::Reply(call.id, reserve, result.inspect_err(|error| trace::fail(&tracing::Span::current(), error)))
         };
         self.start(work.instrument(span));
     }

@@ -10,8 +10,9 @@ use axum::response::IntoResponse;
 use hansard_proto::status;
 use hansard_router_base::http_util::response;
 use hansard_router_base::limits::UNARY_TIMEOUT;
-use hansard_router_base::{reason, refuse};
+use hansard_router_base::{reason, refuse, trace};
 use hansard_runtime::net::PeerInfo;
+use hansard_runtime::telemetry;
 use http::header::CONTENT_TYPE;
 use http::{Request, Response};
 use tonic::Code;
@@ -56,12 +57,12 @@ where
     B: Send + 'static,
 {
     ServiceBuilder::new()
-        // Convert timeouts to gRPC statuses.
+        // Open a span, and convert timeouts to gRPC statuses.
         .layer_fn(ErrorToStatus)
         // For a session this limits only the time until its streams start. For a unary call it limits the whole call.
         .timeout(UNARY_TIMEOUT)
-        // Admission: open a span, verify the token, take a slot, identify the caller, apply the rate limit and take a
-        // per-user slot. Sessions have their own limits and authenticate in their hello.
+        // Admission: verify the token, take a slot, identify the caller, apply the rate limit and take a per-user
+        // slot. Sessions have their own limits and authenticate in their hello.
         .layer_fn(move |inner| Admitted { inner, edge: edge.clone() })
         .service(calls)
 }
@@ -84,8 +85,24 @@ where
     }
 
     fn call(&mut self, request: Request<B>) -> ResponseFuture {
+        let path = request.uri().path();
+        // Trace only known paths: any other path is arbitrary text from the caller.
+        let known = crate::unary::method(path).unwrap_or(if grpc::is_session(path) { "session" } else { "unknown" });
+        let span = tracing::info_span!("grpc", method = known);
+        admission::link_trace(&span, request.headers());
         let response = self.0.call(request);
-        Box::pin(async move { Ok(response.await.unwrap_or_else(|error| refused(&error))) })
+        let traced = async move {
+            let response = response.await.unwrap_or_else(|error| refused(&error));
+            // A call that fails before its first message has its status in the headers.
+            if telemetry::is_tracing()
+                && let Some(error) = tonic::Status::from_header_map(response.headers())
+                && error.code() != Code::Ok
+            {
+                trace::fail(&tracing::Span::current(), &status::from_tonic(&error));
+            }
+            Ok(response)
+        };
+        Box::pin(traced.instrument(span))
     }
 }
 
@@ -98,7 +115,7 @@ fn refused(error: &BoxError) -> Response<Body> {
     status::to_tonic(&status).into_http()
 }
 
-/// Gives every call a span, and every unary call a slot and a principal.
+/// Gives every unary call a slot and a principal.
 #[derive(Clone)]
 struct Admitted<S> {
     inner: S,
@@ -124,11 +141,7 @@ where
     fn call(&mut self, mut request: Request<B>) -> ResponseFuture {
         let path = request.uri().path();
         let session = grpc::is_session(path);
-        // Trace only known paths: any other path is arbitrary text from the caller.
-        let known = crate::unary::method(path).unwrap_or(if session { "session" } else { "unknown" });
-        let shows_status = known == crate::unary::STATUS;
-        let span = tracing::info_span!("grpc", method = known);
-        admission::link_trace(&span, request.headers());
+        let shows_status = path.strip_prefix('/') == Some(crate::unary::STATUS);
         let ready = self.inner.clone();
         let mut inner = std::mem::replace(&mut self.inner, ready);
         let edge = self.edge.clone();
@@ -145,6 +158,6 @@ where
                 Err(status) => Ok(status::to_tonic(&status).into_http()),
             }
         };
-        Box::pin(admitted.instrument(span))
+        Box::pin(admitted)
     }
 }

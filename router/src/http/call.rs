@@ -11,7 +11,7 @@ use axum::response::Response;
 use hansard_proto::rpc::Status;
 use hansard_router_base::http_util::{body, response};
 use hansard_router_base::limits::UNARY_TIMEOUT;
-use hansard_router_base::refuse;
+use hansard_router_base::{refuse, trace};
 use hansard_runtime::net::PeerInfo;
 use tokio::time::timeout;
 use tracing::Instrument;
@@ -34,8 +34,9 @@ pub(super) async fn handle(
     // Trace only known method names: any other name is arbitrary text from the caller.
     let span = tracing::info_span!("http", method = unary::method(&method).unwrap_or("unknown"));
     admission::link_trace(&span, request.headers());
-    let result = timeout(UNARY_TIMEOUT, call_method(&edge, &peer, &method, request)).instrument(span).await;
-    result.unwrap_or_else(|_| Err(refuse::timed_out())).unwrap_or_else(|status| response::refused(&status))
+    let result = timeout(UNARY_TIMEOUT, call_method(&edge, &peer, &method, request)).instrument(span.clone()).await;
+    let result = result.unwrap_or_else(|_| Err(refuse::timed_out()));
+    result.inspect_err(|status| trace::fail(&span, status)).unwrap_or_else(|status| response::refused(&status))
 }
 
 async fn call_method(edge: &Edge, peer: &PeerInfo, method: &str, request: Request<Body>) -> Result<Response, Status> {

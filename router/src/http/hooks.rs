@@ -45,12 +45,14 @@ pub(super) async fn handle(
         host: &host,
         length: body.size_hint().exact(),
     };
-    let delivered = Box::pin(hooks::deliver(&edge, &delivery, read_body(&head.headers, body))).instrument(span).await;
+    let delivered =
+        Box::pin(hooks::deliver(&edge, &delivery, read_body(&head.headers, body))).instrument(span.clone()).await;
     let (outcome, response) = match delivered {
         Ok(Accepted::Posted) => ("ok", text(StatusCode::OK, "ok", "")),
         // Any other answer would make the sender repeat the message, and fill the review queue.
         Ok(Accepted::Held) => ("held_for_review", text(StatusCode::OK, "ok", "the message is held for review")),
         Err(why) => {
+            hansard_router_base::trace::fail(&span, &why);
             let (code, word) = slack_errors::of_webhook(&why);
             let mut response = text(code, word, slack_errors::detail(&why));
             slack_errors::add_retry_after(response.headers_mut(), code, &why);

@@ -58,11 +58,15 @@ pub(super) async fn handle(
     let span = tracing::info_span!("slack_api", method = found.map_or("unknown", |(name, _)| name));
     admission::link_trace(&span, &head.headers);
     let (method, deadline) = (found.map(|(_, method)| method), Instant::now() + HOOK_TIMEOUT);
-    let result =
-        timeout_at(deadline, Box::pin(call(&edge, &peer, method, &head, body, deadline))).instrument(span).await;
+    let result = timeout_at(deadline, Box::pin(call(&edge, &peer, method, &head, body, deadline)))
+        .instrument(span.clone())
+        .await;
     let (outcome, response) = match result.unwrap_or_else(|_| Err(refuse::timed_out())) {
         Ok(value) => ("ok", response::json(::http::StatusCode::OK, value.to_string())),
-        Err(why) => refused(method, &why),
+        Err(why) => {
+            hansard_router_base::trace::fail(&span, &why);
+            refused(method, &why)
+        }
     };
     edge.metrics.hook_request("slack_api", outcome);
     response

@@ -46,7 +46,11 @@ impl Serve for v1::SendMessageRequest {
             automatic,
             confirmed,
         };
-        let mut proposal = proposals::send(&send)?;
+        let mut proposal = proposals::send(&send).map_err(|fault| {
+            let refusal = fault.into_status();
+            hansard_router_base::trace::refused(&send.request_id, &send.room, &refusal);
+            Fault::Router(refusal)
+        })?;
         let (also_in_room, attachment_bytes) =
             ((also_in_room && thread_seq > 0).then(String::new), cx.attachment_mark());
         if also_in_room.is_some() || attachment_bytes.is_some() {

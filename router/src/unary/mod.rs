@@ -64,6 +64,7 @@ use hansard_router_base::principal::Principal;
 use hansard_router_base::reason;
 use hansard_router_base::refuse::{Fault, invalid_argument, unexpected_response};
 use hansard_router_base::requests::proposal::Proposal;
+use hansard_runtime::telemetry::Parents;
 use prost::{Message, Name};
 use prost_types::Any;
 use tonic::Code;
@@ -266,6 +267,7 @@ impl<'a> Cx<'a> {
     /// Commits a proposal, after waiting for the caller's message rate limit if necessary.
     async fn commit(&self, proposal: Proposal) -> Result<Option<v1::Commit>, Fault> {
         if let Some(wait) = self.edge.paced(self.who, &self.edge.sessions.rate(self.who.person), &proposal.action) {
+            let _span = Parents::current().start("rate_limit_wait");
             tokio::time::sleep(wait).await;
         }
         let room = proposal.room.to_string();

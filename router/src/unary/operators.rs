@@ -2,16 +2,16 @@
 
 use std::collections::HashMap;
 
-use hansard_domain::RoomId;
 use hansard_domain::limits::MAX_PAGE;
 use hansard_domain::meta::compliance::throttle::ThrottleAction;
 use hansard_domain::meta::identity::{AccountAction, Attribute, Attributes};
+use hansard_domain::{Refusal, RoomId};
 use hansard_proto::audit_fields::time_us;
 use hansard_proto::cluster::v1 as wire;
 use hansard_proto::cluster::v1::node_call::Call;
 use hansard_proto::cluster::v1::node_reply::Outcome;
 use hansard_proto::convert::{bytes, timestamp};
-use hansard_proto::{fields, v1};
+use hansard_proto::{fields, status, v1};
 use hansard_router_base::convert;
 use hansard_router_base::directory::Target;
 use hansard_router_base::refuse::{Fault, invalid_argument, unexpected_response};
@@ -150,24 +150,38 @@ impl Serve for v1::ListBusiestRequest {
             since_us => since_us,
         };
         // Request full pages: a user may be among the busiest overall without being so in any single shard.
-        let request = v1::ListBusiestRequest { since: Some(timestamp(since_us)), limit: MAX_PAGE as u32 };
+        let request = v1::ListBusiestRequest { since: Some(timestamp(since_us)), limit: MAX_PAGE as u32, ..self };
         let targets = (0..cx.edge.directory().shards()).map(Target::Ordinal).collect();
         let found = lists::read_all(cx, targets, &request).await?;
-        let estimated = found.iter().any(|found| found.estimated);
-        let mut people: HashMap<&str, v1::BusyPerson> = HashMap::new();
-        for written in found.iter().flat_map(|found| &found.people) {
-            let busy = people.entry(&written.person).or_default();
-            busy.person.clone_from(&written.person);
-            busy.messages += written.messages;
-            busy.others += written.others;
-            busy.bytes += written.bytes;
+        // A node of an earlier release ranks users whatever it is asked.
+        if self.rooms && found.iter().any(|found| !found.people.is_empty()) {
+            return Err(Fault::Router(status::from_refusal(Refusal::LevelTooLow)));
         }
-        let mut people: Vec<v1::BusyPerson> = people.into_values().collect();
-        people.sort_unstable_by(|one, other| {
-            let entries = |busy: &v1::BusyPerson| busy.messages + busy.others;
-            entries(other).cmp(&entries(one)).then_with(|| one.person.cmp(&other.person))
-        });
-        people.truncate(limit);
-        Ok(v1::ListBusiestResponse { people, since: Some(convert::timestamp(since_us)), estimated })
+        let people = found.iter().flat_map(|found| &found.people);
+        let people = rank(people.map(|busy| (&busy.person[..], [busy.messages, busy.others, busy.bytes])), limit)
+            .map(|(person, [messages, others, bytes])| v1::BusyPerson { person, messages, others, bytes });
+        let rooms = found.iter().flat_map(|found| &found.rooms);
+        let rooms = rank(rooms.map(|busy| (&busy.room[..], [busy.messages, busy.others, busy.bytes])), limit)
+            .map(|(room, [messages, others, bytes])| v1::BusyRoom { room, messages, others, bytes });
+        Ok(v1::ListBusiestResponse {
+            people: people.collect(),
+            rooms: rooms.collect(),
+            since: Some(convert::timestamp(since_us)),
+            estimated: found.iter().any(|found| found.estimated),
+        })
     }
+}
+
+/// Adds up the shards' messages, other entries and bytes by id. Returns the `limit` ids with the most entries.
+fn rank<'a>(
+    counts: impl Iterator<Item = (&'a str, [u64; 3])>,
+    limit: usize,
+) -> impl Iterator<Item = (String, [u64; 3])> {
+    let mut sums: HashMap<&str, [u64; 3]> = HashMap::new();
+    for (id, counts) in counts {
+        sums.entry(id).or_default().iter_mut().zip(counts).for_each(|(sum, count)| *sum += count);
+    }
+    let mut ranked = Vec::from_iter(sums);
+    ranked.sort_unstable_by_key(|(id, [messages, others, _])| (u64::MAX - messages - others, *id));
+    ranked.into_iter().take(limit).map(|(id, sums)| (id.to_owned(), sums))
 }

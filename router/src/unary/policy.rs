@@ -173,8 +173,15 @@ impl Serve for v1::CheckPolicyRequest {
             people: it.people,
             some: it.some.iter().map(convert::person_text).collect(),
         };
+        let hook = |it: wire::BlockedHook| v1::BlockedHook {
+            id: convert::person_text(&it.hook),
+            room: convert::room_text(&it.room),
+            origin: it.origin,
+            already_blocked: it.already_blocked,
+        };
         Ok(v1::CheckPolicyResponse {
             rooms: page.rooms.iter().map(split_room).collect(),
+            blocked_hooks: page.blocked_hooks.into_iter().map(hook).collect(),
             next_page_token,
             ending: draft.ending.into_iter().map(rule).collect(),
             unreviewed: draft.unreviewed.into_iter().map(rule).collect(),

@@ -24,6 +24,8 @@ const LONG_POLL: Duration = Duration::from_secs(8);
 const LIST_PAUSE: Duration = Duration::from_millis(250);
 /// The pause after a failed call to the nodes.
 const ERROR_PAUSE: Duration = Duration::from_secs(1);
+/// How long a drain waits for previews. It is the time for one request.
+const PREVIEW_DRAIN_TIME: Duration = Duration::from_secs(5);
 /// The maximum number of notices that are being posted. Further ones are dropped.
 const MAX_NOTICES: usize = 256;
 
@@ -118,11 +120,19 @@ impl Webhooks {
         Ok(())
     }
 
-    /// Fetches and records the previews of a message. A failure is not retried, because the message works without them.
+    /// Fetches and records the previews of a message. The message works without them, so a drain may drop them.
     async fn preview(&self, shard: ShardId, links: &DueLinks, policy: &Policy, drain: &Drain) {
         let Some(previewer) = &self.previewer else { return };
         let Some(_slot) = previewer.slot().await.filter(|_| !drain.started()) else { return };
-        let previews = previewer.fetch_all(&links.urls, &policy.spec().preview_hosts).await;
+        let given_up = async {
+            drain.clone().started_owned().await;
+            sleep(PREVIEW_DRAIN_TIME).await;
+        };
+        let previews = tokio::select! {
+            biased;
+            previews = previewer.fetch_all(&links.urls, &policy.spec().preview_hosts) => previews,
+            () = given_up => return,
+        };
         let previews: Vec<_> = previews.into_iter().map(Into::into).collect();
         if let Err(error) = self.record.record_link_previews(shard, links, previews).await {
             tracing::warn!(%error, "cannot record the link previews of a message");

@@ -12,6 +12,7 @@ use hansard_proto::{
     rpc::Status,
     status,
 };
+use hansard_runtime::telemetry;
 use prost::{DecodeError, Message};
 use tonic::{Code, Streaming};
 use tracing::Instrument;
@@ -202,6 +203,7 @@ impl Reader<'_> {
         match self.bounds.acquire(shard, person, kib).await {
             Ok((permit, _)) if self.is_router_too_old() => {
                 self.node.counters.refused(Refusal::RouterTooOld.reason());
+                telemetry::fail(&calls::span(id, traceparent), Refusal::RouterTooOld.reason());
                 outbox.reply(refuse(id, router_too_old()), Some(permit));
                 None
             }
@@ -212,6 +214,7 @@ impl Reader<'_> {
             }
             Err(permit) => {
                 self.node.counters.refused(reason::OVERLOADED);
+                telemetry::fail(&calls::span(id, traceparent), reason::OVERLOADED);
                 outbox.reply(refuse(id, overloaded()), Some(permit));
                 None
             }
@@ -301,6 +304,8 @@ impl PendingCall {
         let id = self.id;
         match result {
             Ok(Outcome::Proposed(proposed)) => {
+                // A span ends when it was last exited, which was before the commit.
+                drop(self.span.enter());
                 failpoint::pass(Point::LinkReply);
                 self.outbox.proposed(id, proposed, self.permit);
             }
@@ -315,7 +320,11 @@ impl PendingCall {
     fn send(self, reply: wire::NodeReply) {
         match &reply.outcome {
             Some(Outcome::Proposed(proposed)) => return self.reply(Ok(Outcome::Proposed(*proposed))),
-            Some(Outcome::Status(status)) => self.node.counters.refused(&status::reason_of(status).unwrap_or_default()),
+            Some(Outcome::Status(status)) => {
+                let reason = status::reason_of(status).unwrap_or_default();
+                self.node.counters.refused(&reason);
+                telemetry::fail(&self.span, &reason);
+            }
             _ => {}
         }
         failpoint::pass(Point::LinkReply);

@@ -377,7 +377,7 @@ impl ShardHost {
         let (transfers, window) = (self.transfers.of_shard(store.log()), tuning.appends_in_flight);
         let admission = Admission::new(store.log(), failover_term);
         let timeout = tuning.request_timeout;
-        let network = Network::new(shard, peers.clone(), transfers, window, timeout, admission.clone());
+        let network = Network::new(shard, log.clone(), peers.clone(), transfers, window, timeout, admission.clone());
         let group = Group::new(local.id, config, network, log, machine).await;
         let group = group.map_err(|error| HostError::Group { shard, reason: error.to_string() })?;
         let names = Names::of(self.meta().map(|meta| meta.view()));

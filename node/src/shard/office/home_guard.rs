@@ -10,6 +10,7 @@ use hansard_domain::bug::{self, Bug};
 use hansard_domain::office::{self, OfficeState};
 use hansard_domain::placement::durability::{is_strict, needs_two_sites};
 use hansard_domain::{ShardId, read};
+use hansard_runtime::telemetry::Parents;
 use openraft::async_runtime::watch::WatchReceiver;
 
 use super::lease::{Inherited, LeaseState, OfficeLease};
@@ -245,12 +246,18 @@ impl HomeGuard {
     ///
     /// # Errors
     /// Fails with an unknown outcome: the entry is committed, but would be lost if the office were destroyed.
-    pub(in crate::shard) async fn wait_for_offsite(&self, index: u64, responses: usize) -> Result<(), ProposeError> {
+    pub(in crate::shard) async fn wait_for_offsite(
+        &self,
+        index: u64,
+        responses: usize,
+        spans: Parents,
+    ) -> Result<(), ProposeError> {
         let mut progress = self.offsite_progress().ok_or(OFFSITE_TIMEOUT)?;
         if bug::is(Bug::AckSkipsOffsite) {
             return Ok(());
         }
         if progress.index < index && !progress.allows_provisional {
+            let mut span = spans.start("offsite_wait");
             let mut wait = self.pending.add(index, responses);
             // The entry may have been replicated between the check above and joining the queue.
             self.pending.release(self.offsite_progress());
@@ -267,7 +274,8 @@ impl HomeGuard {
                 }
             };
             let waited = tokio::time::timeout(self.replica.inner.tuning.propose_timeout, released).await;
-            progress = waited.ok().and_then(Result::ok).ok_or(OFFSITE_TIMEOUT)?;
+            progress = waited.ok().and_then(Result::ok).ok_or(OFFSITE_TIMEOUT).inspect_err(|error| span.fail(error))?;
+            span.set("provisional", || progress.index < index);
         }
         if progress.index < index {
             self.provisional_index.raise_to(index);

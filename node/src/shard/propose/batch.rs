@@ -8,6 +8,7 @@ use hansard_domain::meta::{MetaBatch, MetaCommand, MetaOutcome};
 use hansard_domain::{Action, Batch, Command, Envelope, Outcome, PersonId, RequestId, Review, Salt};
 use hansard_policy::Permit;
 use hansard_runtime::Entropy;
+use hansard_runtime::telemetry::Parents;
 
 use crate::clocks::Clocks;
 use crate::raft::entry::batch_payload;
@@ -170,7 +171,7 @@ impl Item for MetaCommand {
 fn proposal(encoded: &[u8], decoded: Decoded) -> Proposal {
     let mut payload = batch_payload(encoded.len());
     payload.put_slice(encoded);
-    Proposal { payload: payload.freeze(), decoded: Some(decoded), spans: Vec::new() }
+    Proposal { payload: payload.freeze(), decoded: Some(decoded), spans: Parents::default() }
 }
 
 pub(in crate::shard) fn permitted(permit: &Permit, request: ProposeRequest) -> Permitted {

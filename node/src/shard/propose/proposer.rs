@@ -10,6 +10,7 @@ use std::time::Duration;
 use hansard_domain::Outcome;
 use hansard_domain::bug::{self, Bug};
 use hansard_domain::limits::MAX_BATCH_BYTES;
+use hansard_runtime::telemetry::Phase;
 use openraft::async_runtime::watch::WatchReceiver;
 use openraft::errors::{ClientWriteError, ForwardToLeader};
 use openraft::impls::OneshotResponder;
@@ -81,8 +82,8 @@ impl<T: Item> Proposals<T> {
     /// Queues a command for proposal. `responder` receives the outcome, or the reason why there is none.
     pub(in crate::shard) fn put(&self, item: T, responder: Responder<T::Outcome>) {
         match self.0.queue.put(item, responder) {
-            Ok(rejected) => rejected.into_iter().for_each(|waiting| waiting.responder.send(Err(OVERLOADED))),
-            Err(waiting) => waiting.responder.send(Err(ProposeError::NotLeader { leader: None })),
+            Ok(rejected) => rejected.into_iter().for_each(|waiting| waiting.fail(OVERLOADED)),
+            Err(waiting) => waiting.fail(ProposeError::NotLeader { leader: None }),
         }
     }
 
@@ -116,7 +117,8 @@ impl<T: Item> Proposals<T> {
             pending.push(outcome);
         }
         let in_flight_guard = proposer.pacer.start_entry(items.len());
-        proposer.propose(Gathered { items, responders, spans: Vec::new() }, (slot, gate), in_flight_guard).await;
+        let callers = Callers { responders, commit: Phase::default() };
+        proposer.propose(Gathered { items, callers }, (slot, gate), in_flight_guard).await;
         let mut outcomes = Vec::with_capacity(pending.len());
         for outcome in pending {
             outcomes.push(outcome.await.unwrap_or(Err(ProposeError::Unknown { reason: "the shard stopped" }))?);
@@ -163,7 +165,7 @@ impl Proposer {
                 }
                 Err(error) => {
                     for waiting in queue.take(usize::MAX, usize::MAX) {
-                        waiting.responder.send(Err(error.clone()));
+                        waiting.fail(error.clone());
                     }
                 }
             }
@@ -206,30 +208,30 @@ impl Proposer {
 
     #[expect(clippy::disallowed_methods, reason = "ends with one entry")]
     async fn propose<T: Item>(&self, batch: Gathered<T>, guards: EntryGuards, in_flight_guard: InFlightGuard) {
-        let Gathered { items, responders, spans } = batch;
+        let Gathered { items, callers } = batch;
         // This is the last check of the clock before the entry's timestamp becomes permanent.
         let stamp_us = match self.stamp().await {
             Ok(stamp_us) => stamp_us,
-            Err(error) => return fail_all::<T>(responders, &error),
+            Err(error) => return callers.fail(&error),
         };
         // The lease is checked after stamping, so that no entry is dated later than the lease's expiry.
         match self.guard.may_propose() {
             Ok(()) => {}
             // Report an unknown outcome, because some commands may be retries of committed ones, which only the rows
             // show.
-            Err(ProposeError::LeaseExpired) => return fail_all::<T>(responders, &LEASE_EXPIRED),
-            Err(error) => return fail_all::<T>(responders, &error),
+            Err(ProposeError::LeaseExpired) => return callers.fail(&LEASE_EXPIRED),
+            Err(error) => return callers.fail(&error),
         }
-        let entry = Proposal { spans, ..T::entry(items, stamp_us, &self.seams) };
+        let entry = Proposal { spans: callers.commit.parents(), ..T::entry(items, stamp_us, &self.seams) };
         let started = Instant::now();
         let (responder, result) = OneshotResponder::<Types, _>::new_pair();
         if self.group.write(entry).responder(responder).await.is_err() {
-            fail_all::<T>(responders, &ProposeError::NotLeader { leader: None });
+            callers.fail(&ProposeError::NotLeader { leader: None });
             return;
         }
         let (timeout, timings, guard) = (self.timeout, self.timings.clone(), self.guard.clone());
         let finish = async move {
-            let applied = finish::<T>(result, responders, timeout).await;
+            let applied = finish::<T>(result, callers, timeout).await;
             timings.commits.observe(started.elapsed());
             // Release the slot now: the next entry need not wait for this one's off-site replication.
             drop((guards, in_flight_guard));
@@ -241,75 +243,89 @@ impl Proposer {
     }
 }
 
-/// The commands of one entry, with their responders and the spans of the traced commands.
+/// The commands of one entry.
 struct Gathered<T: Item> {
     items: Vec<T>,
+    callers: Callers<T>,
+}
+
+/// The responders of an entry's commands, and the spans of the traced ones.
+struct Callers<T: Item> {
     responders: Vec<Responder<T::Outcome>>,
-    spans: Vec<tracing::Span>,
+    commit: Phase,
+}
+
+impl<T: Item> Callers<T> {
+    fn fail(self, error: &ProposeError) {
+        let Callers { responders, mut commit } = self;
+        commit.fail(error);
+        drop(commit);
+        for responder in responders {
+            responder.send(Err(error.clone()));
+        }
+    }
 }
 
 fn gather<T: Item>(taken: Vec<Waiting<T>>) -> Gathered<T> {
-    let (mut items, mut responders, mut spans) =
-        (Vec::with_capacity(taken.len()), Vec::with_capacity(taken.len()), Vec::new());
+    let (mut items, mut responders, mut commit) =
+        (Vec::with_capacity(taken.len()), Vec::with_capacity(taken.len()), Phase::default());
     for waiting in taken {
-        if !waiting.span.is_disabled() {
-            spans.push(waiting.span);
+        if let Some(trace) = waiting.trace {
+            drop(trace.queue);
+            commit.absorb(trace.commit);
         }
         items.push(waiting.item);
         responders.push(waiting.responder);
     }
-    Gathered { items, responders, spans }
+    Gathered { items, callers: Callers { responders, commit } }
 }
 
 struct AppliedEntry<T: Item> {
     index: u64,
     outcomes: Vec<T::Outcome>,
-    responders: Vec<Responder<T::Outcome>>,
+    callers: Callers<T>,
 }
 
 impl<T: Item> AppliedEntry<T> {
     /// Sends the outcomes, after any off-site replication that they need.
     async fn respond(self, guard: &HomeGuard) {
-        let AppliedEntry { index, outcomes, responders } = self;
-        assert!(outcomes.len() >= responders.len(), "each command has one outcome");
+        let AppliedEntry { index, outcomes, callers } = self;
+        assert!(outcomes.len() >= callers.responders.len(), "each command has one outcome");
         let is_repeat = |of: &T::Outcome| {
             matches!(<dyn Any>::downcast_ref::<Outcome>(of), Some(Outcome::Committed { repeated: true, .. }))
         };
         if !(bug::is(Bug::RetrySkipsOffsite) && outcomes.iter().all(is_repeat))
-            && let Err(error) = guard.wait_for_offsite(index, responders.len()).await
+            && let Err(error) = guard.wait_for_offsite(index, callers.responders.len(), callers.commit.parents()).await
         {
-            return fail_all::<T>(responders, &error);
+            return callers.fail(&error);
         }
-        for (responder, outcome) in responders.into_iter().zip(outcomes) {
+        drop(callers.commit);
+        for (responder, outcome) in callers.responders.into_iter().zip(outcomes) {
             responder.send(Ok(outcome));
         }
     }
 }
 
-/// Waits until an entry is applied. If it fails or times out, reports the error to `responders` and returns `None`.
+/// Waits until an entry is applied. If it fails or times out, reports the error to `callers` and returns `None`.
 /// Even after a timeout, returns only once the entry has finished.
 async fn finish<T: Item>(
     result: impl Future<Output = Result<ClientWriteResult<Types>, impl Sized>>,
-    responders: Vec<Responder<T::Outcome>>,
+    callers: Callers<T>,
     timeout: Duration,
 ) -> Option<AppliedEntry<T>> {
     let mut result = std::pin::pin!(result);
     let Ok(result) = tokio::time::timeout(timeout, &mut result).await else {
-        fail_all::<T>(responders, &ProposeError::Unknown { reason: "the commit timed out" });
+        callers.fail(&ProposeError::Unknown { reason: "the commit timed out" });
         // Keep holding the slot, so that a leader without a quorum does not pile up entries.
         let _ = result.await;
         return None;
     };
     match result {
         Ok(Ok(response)) => {
-            return Some(AppliedEntry {
-                index: response.log_id.index,
-                outcomes: T::outcomes(response.data),
-                responders,
-            });
+            return Some(AppliedEntry { index: response.log_id.index, outcomes: T::outcomes(response.data), callers });
         }
-        Ok(Err(error)) => fail_all::<T>(responders, &propose_error(&error)),
-        Err(_) => fail_all::<T>(responders, &ProposeError::Unknown { reason: "the shard stopped" }),
+        Ok(Err(error)) => callers.fail(&propose_error(&error)),
+        Err(_) => callers.fail(&ProposeError::Unknown { reason: "the shard stopped" }),
     }
     None
 }
@@ -323,11 +339,5 @@ fn propose_error(error: &ClientWriteError<Types>) -> ProposeError {
         ClientWriteError::ChangeMembershipError(_) | ClientWriteError::PreconditionFailed(_) => {
             ProposeError::Unknown { reason: "the Raft group refused an entry" }
         }
-    }
-}
-
-fn fail_all<T: Item>(responders: Vec<Responder<T::Outcome>>, error: &ProposeError) {
-    for responder in responders {
-        responder.send(Err(error.clone()));
     }
 }

@@ -5,12 +5,14 @@ use std::sync::Arc;
 use hansard_domain::PersonId;
 use hansard_domain::limits::MAX_BATCH_BYTES;
 use hansard_runtime::FairQueue;
+use hansard_runtime::telemetry::{self, Parents, Phase};
 use tokio::sync::Notify;
 use tokio::time::{Instant, timeout_at};
 
 use super::batch::Item;
 use super::linger::Linger;
 use super::responder::Responder;
+use crate::shard::error::ProposeError;
 use crate::sync::Mutex;
 use crate::ticks::Ticks;
 
@@ -24,10 +26,35 @@ const MAX_LINGERING: usize = 32;
 pub(super) struct Waiting<T: Item> {
     pub(super) item: T,
     pub(super) responder: Responder<T::Outcome>,
-    /// The span from queueing until apply. It is disabled if the command is not traced.
-    pub(super) span: tracing::Span,
+    pub(super) trace: Option<Box<Trace>>,
     /// Whether the command was allowed to wait for a tick.
     pub(super) lingers: bool,
+}
+
+impl<T: Item> Waiting<T> {
+    /// Responds to a command that will not be proposed.
+    pub(super) fn fail(self, error: ProposeError) {
+        if let Some(mut trace) = self.trace {
+            trace.commit.fail(&error);
+        }
+        self.responder.send(Err(error));
+    }
+}
+
+/// The spans of a queued command.
+pub(super) struct Trace {
+    /// Lasts until the command is taken for an entry.
+    pub(super) queue: Phase,
+    /// Lasts until the command has its outcome.
+    pub(super) commit: Phase,
+}
+
+impl Trace {
+    #[cold]
+    fn start() -> Box<Trace> {
+        let commit = Parents::current().start("commit");
+        Box::new(Trace { queue: commit.parents().start("proposer_queue"), commit })
+    }
 }
 
 struct Shared<T: Item> {
@@ -65,7 +92,8 @@ impl<T: Item> Handle<T> {
     pub(super) fn put(&self, item: T, responder: Responder<T::Outcome>) -> Result<Vec<Waiting<T>>, Waiting<T>> {
         let (actor, size) = (item.actor(), item.size());
         let until = if item.may_linger() { self.0.linger.until(actor, self.0.ticks, Instant::now()) } else { None };
-        let waiting = Waiting { item, responder, span: tracing::debug_span!("commit"), lingers: until.is_some() };
+        let trace = telemetry::is_tracing().then(Trace::start);
+        let waiting = Waiting { item, responder, trace, lingers: until.is_some() };
         let mut state = self.0.state.lock();
         if state.closed {
             return Err(waiting);

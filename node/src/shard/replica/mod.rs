@@ -306,6 +306,11 @@ impl Replica {
         lag::of(&self.inner.group, self.inner.progress.applied().borrow().1)
     }
 
+    /// Returns how many entries a follower is not known to have, or `None` if this replica is not the leader.
+    pub fn lag_of(&self, follower: u64) -> Option<u64> {
+        lag::missing(&self.inner.group, follower).map(|missing| missing.min(lag::last_index(&self.inner.group)))
+    }
+
     fn members(&self) -> (Vec<NodeInfo>, Vec<NodeInfo>) {
         let server = self.inner.group.server_metrics();
         let members = server.borrow_watched().membership_config.clone();

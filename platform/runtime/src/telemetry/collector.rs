@@ -1,7 +1,31 @@
-//! Chooses the OTLP collector for spans and its protocol, from Hansard's own setting or else from OpenTelemetry's
+//! Chooses the OTLP collector of each signal and its protocol, from Hansard's own settings or else from OpenTelemetry's
 //! environment variables.
 
 use std::path::PathBuf;
+
+use percent_encoding::percent_decode_str;
+
+use super::TelemetryConfig;
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Signal {
+    Traces,
+    Metrics,
+    Logs,
+}
+
+impl Signal {
+    pub(super) const ALL: [Self; 3] = [Self::Traces, Self::Metrics, Self::Logs];
+
+    /// The signal's name in settings and URLs.
+    pub(super) fn name(self) -> &'static str {
+        match self {
+            Self::Traces => "traces",
+            Self::Metrics => "metrics",
+            Self::Logs => "logs",
+        }
+    }
+}
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Protocol {
@@ -10,18 +34,20 @@ pub(super) enum Protocol {
     Http,
 }
 
-/// The destination of exported spans.
+/// The destination of a signal.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct Collector {
     pub(super) endpoint: String,
     pub(super) protocol: Protocol,
     /// A PEM file of the CAs for an https collector. Defaults to the system's CAs.
     pub(super) roots: Option<PathBuf>,
+    /// The headers of each request. The exporters of traces and logs read the same variables themselves.
+    pub(super) headers: Vec<(String, String)>,
 }
 
 #[derive(Debug, Default, PartialEq, Eq)]
 pub(super) struct CollectorChoice {
-    /// `None` if no spans are exported.
+    /// `None` if the signal is not exported.
     pub(super) collector: Option<Collector>,
     /// Warnings about unsupported settings.
     pub(super) warnings: Vec<String>,
@@ -29,68 +55,80 @@ pub(super) struct CollectorChoice {
 
 /// The standard port of OTLP over HTTP.
 const HTTP_PORT: &str = "4318";
-const HTTP_PATH: &str = "v1/traces";
+const TRACES_PATH: &str = "/v1/traces";
 
-/// Selects the collector. `own` is Hansard's own setting, where an empty string disables the export. `variable` reads
-/// an environment variable.
-pub(super) fn find(own: Option<&str>, variable: impl Fn(&str) -> Option<String>) -> CollectorChoice {
-    let mut warnings = Vec::new();
+/// Selects a signal's collector. An empty `otlp_endpoint` disables the export. `variable` reads an environment variable.
+pub(super) fn find(
+    signal: Signal,
+    own: &TelemetryConfig,
+    variable: impl Fn(&str) -> Option<String>,
+) -> CollectorChoice {
+    let (mut warnings, upper) = (Vec::new(), signal.name().to_uppercase());
     let given = |name: &str| variable(name).map(|value| value.trim().to_owned()).filter(|value| !value.is_empty());
-    // A variable for traces takes precedence over the general one.
-    let traces_variable = |name: &str| {
-        let names = [format!("OTEL_EXPORTER_OTLP_TRACES_{name}"), format!("OTEL_EXPORTER_OTLP_{name}")];
+    // A variable for the signal takes precedence over the general one.
+    let signal_variable = |name: &str| {
+        let names = [format!("OTEL_EXPORTER_OTLP_{upper}_{name}"), format!("OTEL_EXPORTER_OTLP_{name}")];
         names.into_iter().find_map(|name| given(&name).map(|value| (name, value)))
     };
-    if given("OTEL_SDK_DISABLED").is_some_and(|disabled| disabled.eq_ignore_ascii_case("true")) {
+    let exporters = given(&format!("OTEL_{upper}_EXPORTER"));
+    let names_otlp = exporters.iter().flat_map(|all| all.split(',')).any(|exporter| exporter.trim() == "otlp");
+    let is_wanted = match &own.otlp_signals[..] {
+        [] => signal == Signal::Traces || names_otlp,
+        listed => listed.iter().any(|name| name == signal.name()),
+    };
+    let is_disabled = given("OTEL_SDK_DISABLED").is_some_and(|disabled| disabled.eq_ignore_ascii_case("true"));
+    if !is_wanted || is_disabled || exporters.as_deref() == Some("none") {
         return CollectorChoice::default();
     }
-    if let Some(exporters) = given("OTEL_TRACES_EXPORTER") {
-        let mut named = exporters.split(',').map(str::trim);
-        if exporters == "none" {
-            return CollectorChoice::default();
-        }
-        if !named.any(|exporter| exporter == "otlp") {
-            warnings.push(format!("unsupported OTEL_TRACES_EXPORTER {exporters:?}: expected otlp or none"));
-        }
+    if let Some(exporters) = exporters.filter(|_| !names_otlp) {
+        warnings.push(format!("unsupported OTEL_{upper}_EXPORTER {exporters:?}: expected otlp or none"));
     }
-    let (endpoint, protocol) = match own {
-        Some(own) => (own.trim().to_owned(), None),
-        None => match traces_variable("ENDPOINT") {
-            Some((name, endpoint)) => {
-                let protocol = traces_variable("PROTOCOL").map(|(name, protocol)| match protocol.as_str() {
-                    "grpc" => Protocol::Grpc,
-                    "http/protobuf" => Protocol::Http,
-                    other => {
-                        warnings.push(format!("unsupported {name} {other:?}: expected http/protobuf or grpc"));
-                        Protocol::Http
-                    }
-                });
-                let protocol = protocol.unwrap_or_else(|| infer_protocol(&endpoint));
-                // The traces endpoint is used unchanged. The general endpoint is a base URL, to which the traces path
-                // is appended.
-                let is_full_url = protocol == Protocol::Grpc || name.contains("TRACES");
-                (if is_full_url { endpoint } else { with_traces_path(&endpoint) }, Some(protocol))
-            }
-            None => (String::new(), None),
-        },
+    let (endpoint, protocol, is_base) = match (&own.otlp_endpoint, signal_variable("ENDPOINT")) {
+        (Some(own), _) => (own.trim().to_owned(), None, signal != Signal::Traces),
+        (None, Some((name, endpoint))) => {
+            let protocol = signal_variable("PROTOCOL").map(|(name, protocol)| match protocol.as_str() {
+                "grpc" => Protocol::Grpc,
+                "http/protobuf" => Protocol::Http,
+                other => {
+                    warnings.push(format!("unsupported {name} {other:?}: expected http/protobuf or grpc"));
+                    Protocol::Http
+                }
+            });
+            // A signal's own endpoint is used unchanged. The general endpoint is a base URL.
+            (endpoint, protocol, !name.contains(&upper))
+        }
+        (None, None) => (String::new(), None, false),
     };
     if endpoint.is_empty() {
+        if signal != Signal::Traces && own.otlp_endpoint.is_none() {
+            warnings.push(format!("cannot export {}: set otlp_endpoint to the collector's URL", signal.name()));
+        }
         return CollectorChoice { collector: None, warnings };
     }
-    if let Some((name, compression)) = traces_variable("COMPRESSION").filter(|(_, compression)| compression != "none") {
-        warnings.push(format!("unsupported {name} {compression:?}: traces are sent uncompressed"));
+    if let Some((name, compression)) = signal_variable("COMPRESSION").filter(|(_, compression)| compression != "none") {
+        warnings.push(format!("unsupported {name} {compression:?}: {} are sent uncompressed", signal.name()));
     }
-    let protocol = protocol.unwrap_or_else(|| infer_protocol(&endpoint));
-    let endpoint =
-        if protocol == Protocol::Http && !has_path(&endpoint) { with_traces_path(&endpoint) } else { endpoint };
-    let roots = traces_variable("CERTIFICATE").map(|(_, path)| path.into());
-    CollectorChoice { collector: Some(Collector { endpoint, protocol, roots }), warnings }
+    let protocol = protocol.unwrap_or_else(|| infer_protocol(&endpoint, signal));
+    let needs_path = protocol == Protocol::Http && (is_base || !has_path(&endpoint));
+    let endpoint = if needs_path { with_path(&endpoint, signal) } else { endpoint };
+    let roots = signal_variable("CERTIFICATE").map(|(_, path)| path.into());
+    let headers = signal_variable("HEADERS").map(|(_, headers)| parse_headers(&headers)).unwrap_or_default();
+    CollectorChoice { collector: Some(Collector { endpoint, protocol, roots, headers }), warnings }
+}
+
+/// Parses `name=value,name=value`, in which values are percent-encoded.
+fn parse_headers(text: &str) -> Vec<(String, String)> {
+    let decode = |text: &str| percent_decode_str(text.trim()).decode_utf8_lossy().into_owned();
+    let pairs = text.split(',').filter_map(|pair| pair.split_once('='));
+    pairs.map(|(name, value)| (name.trim().to_owned(), decode(value))).collect()
 }
 
 /// Guesses the protocol from the URL: HTTP if it has the port or path of OTLP over HTTP, and gRPC otherwise.
-fn infer_protocol(endpoint: &str) -> Protocol {
-    let http =
-        authority(endpoint).ends_with(&format!(":{HTTP_PORT}")) || endpoint.trim_end_matches('/').ends_with(HTTP_PATH);
+fn infer_protocol(endpoint: &str, signal: Signal) -> Protocol {
+    let url = endpoint.trim_end_matches('/');
+    let http = authority(url).ends_with(&format!(":{HTTP_PORT}"))
+        || url.ends_with(TRACES_PATH)
+        || url.ends_with(&format!("/v1/{}", signal.name()));
     if http { Protocol::Http } else { Protocol::Grpc }
 }
 
@@ -104,16 +142,24 @@ fn has_path(endpoint: &str) -> bool {
     rest.split_once('/').is_some_and(|(_, path)| !path.is_empty())
 }
 
-fn with_traces_path(endpoint: &str) -> String {
-    format!("{}/{HTTP_PATH}", endpoint.trim_end_matches('/'))
+/// Appends a signal's path to a base URL, or to the base of the URL for traces.
+fn with_path(endpoint: &str, signal: Signal) -> String {
+    format!("{}/v1/{}", endpoint.trim_end_matches('/').trim_end_matches(TRACES_PATH), signal.name())
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
 
+    fn choose_for(signal: Signal, own: Option<&str>, signals: &[&str], variables: &[(&str, &str)]) -> CollectorChoice {
+        let otlp_signals = signals.iter().map(ToString::to_string).collect();
+        let own = TelemetryConfig { log: None, otlp_endpoint: own.map(str::to_owned), otlp_signals };
+        let variable = |name: &str| variables.iter().find(|(known, _)| *known == name).map(|(_, it)| (*it).to_owned());
+        find(signal, &own, variable)
+    }
+
     fn choose(own: Option<&str>, variables: &[(&str, &str)]) -> CollectorChoice {
-        find(own, |name| variables.iter().find(|(known, _)| *known == name).map(|(_, value)| (*value).to_owned()))
+        choose_for(Signal::Traces, own, &[], variables)
     }
 
     fn destination(own: Option<&str>, variables: &[(&str, &str)]) -> Option<(Protocol, String)> {
@@ -167,6 +213,28 @@ mod tests {
         assert_eq!(destination(Some("http://own:4317"), &others), grpc("http://own:4317"));
         assert_eq!(destination(Some("http://own:4318"), &others), http("http://own:4318/v1/traces"));
         assert_eq!(destination(Some("https://own/v1/traces"), &others), http("https://own/v1/traces"));
+    }
+
+    #[test]
+    fn metrics_and_logs_are_exported_only_on_request() {
+        let endpoints = |own, signals: &[&str], variables: &[(&str, &str)]| {
+            let endpoint = |signal| choose_for(signal, own, signals, variables).collector.map(|it| it.endpoint);
+            Signal::ALL.map(|signal| endpoint(signal).unwrap_or_default())
+        };
+        assert_eq!(endpoints(None, &[], &[(ALL, "http://c:4317")]), ["http://c:4317", "", ""]);
+        let asked = [(ALL, "http://c:4318"), ("OTEL_LOGS_EXPORTER", "otlp"), ("OTEL_METRICS_EXPORTER", "prometheus")];
+        assert_eq!(endpoints(None, &[], &asked), ["http://c:4318/v1/traces", "", "http://c:4318/v1/logs"]);
+        let own = Some("https://c/otlp/v1/traces");
+        assert_eq!(endpoints(own, &["metrics"], &asked), ["", "https://c/otlp/v1/metrics", ""]);
+        let specific = [("OTEL_EXPORTER_OTLP_LOGS_ENDPOINT", "https://l/v1/logs")];
+        assert_eq!(endpoints(None, &["logs"], &specific), ["", "", "https://l/v1/logs"]);
+        assert_eq!(choose_for(Signal::Logs, None, &["logs"], &[]).warnings.len(), 1, "there is no endpoint");
+    }
+
+    #[test]
+    fn header_values_are_percent_decoded() {
+        let expected = [("authorization", "Basic YQ=="), ("tenant", "a")].map(|(name, it)| (name.into(), it.into()));
+        assert_eq!(parse_headers("authorization=Basic%20YQ==, tenant = a,broken"), expected);
     }
 
     #[test]

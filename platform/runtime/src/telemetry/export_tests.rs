@@ -1,14 +1,18 @@
-//! Tests that spans reach collectors of every kind, using small mock collectors on loopback.
+//! Tests that signals reach collectors of every kind, using small mock collectors on loopback.
 
 use std::io;
 use std::net::SocketAddr;
 use std::path::PathBuf;
 use std::sync::Arc;
 
+use opentelemetry::logs::{Logger, LoggerProvider};
 use opentelemetry::trace::{Tracer, TracerProvider};
+use opentelemetry_proto::tonic::collector::logs::v1::ExportLogsServiceRequest;
+use opentelemetry_proto::tonic::collector::metrics::v1::ExportMetricsServiceRequest;
 use opentelemetry_proto::tonic::collector::trace::v1::trace_service_server::{TraceService, TraceServiceServer};
 use opentelemetry_proto::tonic::collector::trace::v1::{ExportTraceServiceRequest, ExportTraceServiceResponse};
 use opentelemetry_sdk::error::OTelSdkResult;
+use opentelemetry_sdk::logs::SdkLoggerProvider;
 use opentelemetry_sdk::trace::SdkTracerProvider;
 use prost::Message;
 use rcgen::{CertificateParams, KeyPair};
@@ -20,7 +24,8 @@ use tokio_rustls::rustls::ServerConfig;
 use tokio_rustls::rustls::pki_types::PrivateKeyDer;
 
 use super::collector::{Collector, Protocol};
-use super::export::Exporter;
+use super::export;
+use super::metrics::MetricsExporter;
 
 /// Writes a self-signed certificate for localhost. Returns its path, and an acceptor that presents it.
 fn tls(dir: &tempfile::TempDir, protocol: &str) -> (PathBuf, TlsAcceptor) {
@@ -40,7 +45,7 @@ fn tls(dir: &tempfile::TempDir, protocol: &str) -> (PathBuf, TlsAcceptor) {
 
 /// Sends one span, and waits until the export succeeds or fails.
 async fn send(endpoint: String, protocol: Protocol, roots: Option<PathBuf>) -> OTelSdkResult {
-    let exporter = Exporter::new(&Collector { endpoint, protocol, roots }).unwrap();
+    let exporter = export::spans(&Collector { endpoint, protocol, roots, headers: Vec::new() }).unwrap();
     let provider = SdkTracerProvider::builder().with_batch_exporter(exporter).build();
     drop(provider.tracer("test").start("a span"));
     // The flush blocks, and the mock collector runs on this runtime.
@@ -52,8 +57,8 @@ fn names(request: ExportTraceServiceRequest) -> Vec<String> {
     scopes.flat_map(|scope| scope.spans).map(|span| span.name).collect()
 }
 
-/// Serves one HTTP request, and returns its request line and the names of its spans.
-async fn serve_one(mut io: impl AsyncRead + AsyncWrite + Unpin) -> (String, Vec<String>) {
+/// Serves one HTTP request, and returns its head in lower case and its message.
+async fn serve_one<M: Message + Default>(mut io: impl AsyncRead + AsyncWrite + Unpin) -> (String, M) {
     let mut head = Vec::new();
     while !head.ends_with(b"\r\n\r\n") {
         head.push(io.read_u8().await.unwrap());
@@ -66,8 +71,7 @@ async fn serve_one(mut io: impl AsyncRead + AsyncWrite + Unpin) -> (String, Vec<
     io.write_all(b"HTTP/1.1 200 OK\r\ncontent-type: application/x-protobuf\r\ncontent-length: 0\r\n\r\n")
         .await
         .unwrap();
-    let first = head.lines().next().unwrap().to_owned();
-    (first, names(ExportTraceServiceRequest::decode(&body[..]).unwrap()))
+    (head, M::decode(&body[..]).unwrap())
 }
 
 async fn listen() -> (TcpListener, SocketAddr) {
@@ -89,9 +93,37 @@ async fn spans_arrive_over_http_and_https() {
         });
         let scheme = if secure { "https" } else { "http" };
         send(format!("{scheme}://localhost:{}/v1/traces", address.port()), Protocol::Http, Some(roots)).await.unwrap();
-        let (first, spans) = collector.await.unwrap();
-        assert_eq!((&first[..], spans), ("post /v1/traces http/1.1", vec!["a span".to_owned()]));
+        let (head, request) = collector.await.unwrap();
+        assert!(head.starts_with("post /v1/traces http/1.1"), "{head}");
+        assert_eq!(names(request), ["a span"]);
     }
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn metrics_and_logs_arrive_over_http() {
+    let (listener, address) = listen().await;
+    let collector = |signal: &str| Collector {
+        endpoint: format!("http://localhost:{}/v1/{signal}", address.port()),
+        protocol: Protocol::Http,
+        roots: None,
+        headers: vec![("tenant".to_owned(), "chat".to_owned())],
+    };
+    let exporter = MetricsExporter::new(&collector("metrics"), &super::resource("test", "one")).unwrap();
+    let sent = tokio::spawn(async move { exporter.export(crate::Metrics::new()).await });
+    let (head, request): (_, ExportMetricsServiceRequest) = serve_one(listener.accept().await.unwrap().0).await;
+    sent.await.unwrap().unwrap();
+    assert!(head.starts_with("post /v1/metrics ") && head.contains("\r\ntenant: chat\r\n"), "{head}");
+    let metrics = &request.resource_metrics[0].scope_metrics[0].metrics;
+    assert!(metrics.iter().any(|metric| metric.name == "process_cpu_seconds"), "{metrics:?}");
+
+    let provider = SdkLoggerProvider::builder().with_batch_exporter(export::logs(&collector("logs")).unwrap()).build();
+    let logger = provider.logger("test");
+    logger.emit(logger.create_log_record());
+    let sent = tokio::task::spawn_blocking(move || provider.force_flush());
+    let (head, request): (_, ExportLogsServiceRequest) = serve_one(listener.accept().await.unwrap().0).await;
+    sent.await.unwrap().unwrap();
+    assert!(head.starts_with("post /v1/logs "), "{head}");
+    assert_eq!(request.resource_logs[0].scope_logs[0].log_records.len(), 1);
 }
 
 /// A gRPC collector that forwards the names of the received spans.

@@ -1,4 +1,4 @@
-//! The HTTP client that posts spans for OTLP over HTTP.
+//! The HTTP client that posts batches for OTLP over HTTP.
 
 use std::fmt;
 use std::io;
@@ -20,7 +20,7 @@ use tokio::runtime::Handle;
 use tokio_rustls::TlsConnector;
 
 const TIMEOUT: Duration = Duration::from_secs(10);
-/// The maximum size of a response body, which only reports rejected spans.
+/// The maximum size of a response body, which only reports rejected items.
 const MAX_RESPONSE_BYTES: usize = 64 << 10;
 
 /// Posts each batch over a new connection, since there is only one batch every few seconds.

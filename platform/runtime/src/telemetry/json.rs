@@ -34,7 +34,7 @@ where
 }
 
 /// The trace and span that the OpenTelemetry layer made current when the span was entered.
-fn ids() -> Option<(String, String)> {
+pub(super) fn ids() -> Option<(String, String)> {
     let context = opentelemetry::Context::current();
     let span = context.span();
     let context = span.span_context();

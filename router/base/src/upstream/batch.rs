@@ -36,6 +36,15 @@ impl Item<'_> {
         }
     }
 
+    /// Returns the span that a call continues, or an empty string.
+    pub(super) fn traceparent(&self) -> &str {
+        match self {
+            Item::Propose(call) => call.traceparent,
+            Item::Call(call) => &call.traceparent,
+            _ => "",
+        }
+    }
+
     /// Encodes the item as a fragment of a `LinkRequest`.
     pub(super) fn encode(self, out: &mut BytesMut) {
         let request = match self {

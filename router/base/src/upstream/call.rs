@@ -16,10 +16,11 @@ use hansard_proto::convert::{action_of, bytes};
 use hansard_proto::hot::ProposeCall;
 use hansard_proto::rpc::Status;
 use hansard_proto::status;
-use hansard_runtime::telemetry;
+use hansard_runtime::telemetry::{self, Parents, Phase};
 use tokio::sync::Notify;
 use tokio::time::Instant;
 use tonic::Code;
+use tracing::{Instrument, Span};
 
 use super::caller::Caller;
 use super::{Conn, Upstream};
@@ -28,7 +29,7 @@ use crate::inbox::{CallResult, Lost};
 use crate::limits::{CALL_TIMEOUT, LINK_CALLS, RETRY_PAUSE};
 use crate::principal::Principal;
 use crate::requests::proposal::{Committed, Proposal};
-use crate::{reason, refuse};
+use crate::{reason, refuse, trace};
 
 pub(super) const UNKNOWN_OUTCOME_TEXT: &str =
     "timed out waiting for the shard's leader; the outcome is unknown: retry with the same request id";
@@ -44,6 +45,16 @@ enum AttemptError {
     Refused(Status),
 }
 
+impl AttemptError {
+    fn mark(&self, attempt: &mut Phase) {
+        match self {
+            _ if !attempt.is_recording() => {}
+            Self::Misrouted(status) | Self::Refused(status) => attempt.fail(&trace::reason(status)),
+            Self::Unknown => attempt.fail(&hansard_proto::reason::OUTCOME_UNKNOWN),
+        }
+    }
+}
+
 /// A proposal whose first attempt is in flight.
 #[derive(Debug)]
 pub struct Ticket {
@@ -55,6 +66,7 @@ pub struct Ticket {
     pub started: Instant,
     /// The shard's leader when the proposal was queued.
     leader: Option<NodeId>,
+    attempt: Phase,
 }
 
 #[derive(Debug)]
@@ -159,7 +171,7 @@ impl Upstream {
     }
 
     /// Proposes a change and waits until it is committed. `first` is the failed attempt of [`Upstream::submit`], if the
-    /// caller made one.
+    /// caller made one. The proposal's span must then be entered.
     ///
     /// # Errors
     /// See [`Upstream::call`].
@@ -170,10 +182,16 @@ impl Upstream {
         first: Option<FailedAttempt>,
     ) -> Result<Committed, Status> {
         let target = Target::Room(proposal.room);
+        let span = if first.is_some() {
+            Span::current()
+        } else {
+            trace::proposal(Some(&proposal.request), Some(&proposal.room))
+        };
         proposal.request = self.request_as_sent(proposal.request);
-        let response = self.call_permitted(Some(who), target, Call::Propose(proposal.into_wire()), first).await;
+        let response = self.call_permitted(Some(who), target, Call::Propose(proposal.into_wire()), first);
+        let response = response.instrument(span.clone()).await;
         failpoint::pass(Point::RouterAck);
-        committed(response?)
+        response.and_then(committed).inspect_err(|error| trace::fail(&span, error))
     }
 
     /// Returns a request id as it is sent to nodes: unchanged, unless the planted bug `DedupPerRouter` is active.
@@ -202,15 +220,16 @@ impl Upstream {
         caller: Caller,
     ) -> Result<Ticket, FailedAttempt> {
         let target = Target::Room(proposal.room);
-        let (route, conn) = self.resolve_route(target, None).map_err(|error| FailedAttempt {
-            started,
-            leader: self.current_leader(target),
-            error,
-        })?;
+        let mut attempt = traceparent.map(|parent| Parents::named(parent).start("attempt")).unwrap_or_default();
+        let (route, conn) = self
+            .resolve_route(target, None)
+            .map_err(|error| FailedAttempt::new(started, self.current_leader(target), error, &mut attempt))?;
         if proposal.action.level() > FIRST && !conn.knows_later_actions() {
             let error = AttemptError::Refused(status::from_refusal(Refusal::LevelTooLow));
-            return Err(FailedAttempt { started, leader: route.leader, error });
+            return Err(FailedAttempt::new(started, route.leader, error, &mut attempt));
         }
+        attempt.set("node", || conn.id.node.to_string());
+        let own_traceparent = attempt.traceparent();
         let call = ProposeCall {
             id: 0,
             shard: route.shard,
@@ -218,7 +237,7 @@ impl Upstream {
             person: who.person,
             person_epoch: who.epoch,
             operator: who.operator,
-            traceparent: traceparent.unwrap_or_default(),
+            traceparent: own_traceparent.as_deref().or(traceparent).unwrap_or_default(),
             deadline_ms: CALL_TIMEOUT.as_millis() as u32,
             room: proposal.room,
             request: self.request_as_sent(proposal.request),
@@ -227,8 +246,8 @@ impl Upstream {
             content: &proposal.content,
         };
         match conn.propose(call, started + CALL_TIMEOUT, caller) {
-            Ok(call) => Ok(Ticket { conn, call, started, leader: route.leader }),
-            Err(lost) => Err(FailedAttempt { started, leader: route.leader, error: classify_lost(lost) }),
+            Ok(call) => Ok(Ticket { conn, call, started, leader: route.leader, attempt }),
+            Err(lost) => Err(FailedAttempt::new(started, route.leader, classify_lost(lost), &mut attempt)),
         }
     }
 
@@ -251,7 +270,9 @@ impl Upstream {
             let (tried, attempt) = match first.take() {
                 Some(FailedAttempt { leader, error, .. }) => (leader, Err(error)),
                 None => {
-                    (self.current_leader(target), self.attempt(deadline, target, hint.take(), template.clone()).await)
+                    let (leader, mut span) = (self.current_leader(target), Parents::current().start("attempt"));
+                    let attempt = self.attempt(deadline, target, hint.take(), template.clone(), &mut span).await;
+                    (leader, attempt.inspect_err(|error| error.mark(&mut span)))
                 }
             };
             let not_done = match attempt {
@@ -276,6 +297,7 @@ impl Upstream {
                 return Err(self.with_office_name(target, error));
             }
             self.metrics.upstream_retries.inc();
+            let _span = Parents::current().start("retry_wait");
             pause_for(wait, &self.leader_changes, || self.current_leader(target) != tried).await;
             pause = (pause * 2).min(RETRY_PAUSE.1);
         }
@@ -312,9 +334,14 @@ impl Upstream {
         target: Target,
         hint: Option<NodeId>,
         mut call: NodeCall,
+        span: &mut Phase,
     ) -> Result<Outcome, AttemptError> {
         let (Route { shard, epoch, .. }, conn) = self.resolve_route(target, hint)?;
         (call.shard, call.epoch) = (bytes(shard), epoch);
+        span.set("node", || conn.id.node.to_string());
+        if let Some(traceparent) = span.traceparent() {
+            call.traceparent = traceparent;
+        }
         let left = deadline.saturating_duration_since(Instant::now());
         call.deadline_ms = u32::try_from(left.as_millis()).unwrap_or(u32::MAX).max(1);
         classify(conn.call(shard, call, deadline).await)
@@ -323,12 +350,19 @@ impl Upstream {
 
 impl Ticket {
     /// Turns a response that is not a commit into the state from which to retry.
-    pub fn into_failed_attempt(self, response: CallResult) -> FailedAttempt {
+    pub fn into_failed_attempt(mut self, response: CallResult) -> FailedAttempt {
         let error = match classify(response) {
             Ok(_) => AttemptError::Refused(refuse::unexpected_response().into_status()),
             Err(error) => error,
         };
-        FailedAttempt { started: self.started, leader: self.leader, error }
+        FailedAttempt::new(self.started, self.leader, error, &mut self.attempt)
+    }
+}
+
+impl FailedAttempt {
+    fn new(started: Instant, leader: Option<NodeId>, error: AttemptError, span: &mut Phase) -> Self {
+        error.mark(span);
+        Self { started, leader, error }
     }
 }
 
@@ -408,62 +442,5 @@ fn no_leader(status: Status) -> Status {
 }
 
 #[cfg(test)]
-mod tests {
-    use std::sync::Arc;
-    use std::sync::atomic::{AtomicBool, Ordering};
-
-    use hansard_proto::cluster::v1::{Propose, Read};
-
-    use super::*;
-
-    const LONG: Duration = Duration::from_secs(60);
-
-    #[test]
-    fn retryable_and_auth_refusals_are_not_final() {
-        let refused = |code, reason| status::new(code, reason, "no");
-        let call = NodeCall::default();
-        assert!(is_final_refusal(&refused(Code::PermissionDenied, "NOT_MEMBER"), &call));
-        assert!(!is_final_refusal(&refused(Code::Unauthenticated, reason::PERSON_EPOCH_STALE), &call));
-        assert!(!is_final_refusal(&refuse::overloaded("calls to a node", LINK_CALLS), &call));
-    }
-
-    #[test]
-    fn unstored_refusal_is_final_only_for_a_read() {
-        let change = NodeCall { call: Some(Call::Propose(Propose::default())), ..NodeCall::default() };
-        let read = NodeCall { call: Some(Call::Read(Read::default())), ..NodeCall::default() };
-        for refusal in [Refusal::LevelTooLow, Refusal::NotFounded, Refusal::TooManyToday] {
-            assert!(!is_final_refusal(&refusal.into(), &change), "{refusal:?}");
-            assert!(is_final_refusal(&refusal.into(), &read), "{refusal:?}");
-        }
-        for refusal in [Refusal::RequestReused, Refusal::NotMember] {
-            assert!(is_final_refusal(&refusal.into(), &change), "{refusal:?}");
-        }
-    }
-
-    #[tokio::test]
-    async fn retry_pause_ends_early_when_its_leader_changes() {
-        let (notify, should_retry) = (Arc::new(Notify::new()), Arc::new(AtomicBool::new(false)));
-        #[expect(clippy::disallowed_methods, reason = "a test")]
-        let pause = tokio::spawn({
-            let (notify, should_retry) = (notify.clone(), should_retry.clone());
-            async move { pause_for(LONG, &notify, || should_retry.load(Ordering::SeqCst)).await }
-        });
-        for _ in 0..10 {
-            tokio::task::yield_now().await;
-            notify.notify_waiters();
-        }
-        assert!(!pause.is_finished(), "updates of other shards are ignored");
-        should_retry.store(true, Ordering::SeqCst);
-        notify.notify_waiters();
-        tokio::time::timeout(LONG / 2, pause).await.expect("the pause ends immediately").unwrap();
-    }
-
-    #[tokio::test]
-    async fn retry_pause_ends_at_timeout_without_notification() {
-        let from = Instant::now();
-        let wait = Duration::from_millis(20);
-        pause_for(wait, &Notify::new(), || false).await;
-        assert!(from.elapsed() >= wait);
-        pause_for(LONG, &Notify::new(), || true).await;
-    }
-}
+#[path = "call_tests.rs"]
+mod tests;

@@ -14,6 +14,7 @@ use hansard_proto::cluster::v1::{self as wire, LinkHello, LinkRequest, NodeCall,
 use hansard_proto::hot::ProposeCall;
 use hansard_proto::methods::{BATCHED_HISTORY, BATCHED_READS, PUBLIC_READS};
 use hansard_proto::{convert, status};
+use hansard_runtime::telemetry::Parents;
 use prost::Message;
 use tokio::sync::{Notify, oneshot};
 use tokio::time::Instant;
@@ -294,6 +295,7 @@ impl State {
         let id = self.waiting.add(waiting).ok_or(Lost::Full)?;
         let item = item(id);
         let person = item.person();
+        let span = Parents::named(item.traceparent()).start("router_queue");
         let call = if let Item::Call(call) = item {
             HeldCall::Other(call)
         } else {
@@ -301,7 +303,7 @@ impl State {
             item.encode(&mut encoded);
             HeldCall::Proposal(encoded)
         };
-        let evicted = self.window.hold(lane, person, QueuedCall { id, call });
+        let evicted = self.window.hold(lane, person, QueuedCall { id, call, _span: span });
         Ok((id, evicted.into_iter().filter_map(|held| Some((held.id, self.waiting.remove(held.id)?))).collect()))
     }
 

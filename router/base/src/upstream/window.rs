@@ -8,6 +8,7 @@ use hansard_domain::{PersonId, ShardId};
 use hansard_proto::cluster::v1::NodeCall;
 use hansard_proto::cluster::v1::node_call::Call;
 use hansard_runtime::FairQueue;
+use hansard_runtime::telemetry::Phase;
 use prost::Message;
 use tokio::time::Instant;
 
@@ -65,6 +66,8 @@ struct Lane {
 pub(super) struct QueuedCall {
     pub(super) id: u64,
     pub(super) call: HeldCall,
+    /// Ends when the call leaves the queue.
+    pub(super) _span: Phase,
 }
 
 #[derive(Debug)]
@@ -179,7 +182,7 @@ mod tests {
     const OTHER: PersonId = PersonId::from_bytes([2; 16]);
 
     fn held(id: u64) -> QueuedCall {
-        QueuedCall { id, call: HeldCall::Proposal(BytesMut::new()) }
+        QueuedCall { id, call: HeldCall::Proposal(BytesMut::new()), _span: Phase::default() }
     }
 
     // Promise clients-are-isolated.

@@ -19,6 +19,7 @@ use hansard_router_base::reason;
 use hansard_router_base::refuse::{Fault, field, overloaded, too_long, unauthenticated};
 use hansard_router_base::requests::proposal::Proposal;
 use hansard_router_base::requests::proposals;
+use hansard_router_base::trace;
 use tonic::Code;
 
 use super::{Effect, Open};
@@ -195,6 +196,9 @@ fn refuse_call(id: u64, status: Status, out: &mut Vec<Effect>) {
 
 fn refused(request_id: &str, room: &str, fault: Fault, out: &mut Vec<Effect>) {
     let status = fault.into_status();
+    if !request_id.is_empty() {
+        trace::refused(request_id, room, &status);
+    }
     out.push(Effect::Refused(status.clone()));
     let (request_id, request_id_as_sent) = spelling::fields(request_id);
     let refusal = Refusal { request_id, room: room.to_owned(), status: Some(status), request_id_as_sent };

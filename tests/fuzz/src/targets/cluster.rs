@@ -122,7 +122,7 @@ fn consensus_up() -> Vec<Vec<u8>> {
     let entries = (8..11).map(|index| LogEntry::new(3, index, &[1, 0]).encoded()).collect();
     let vote = Some(wire::Vote { term: 3, node: 1, committed: true });
     let previous = Some(wire::LogId { term: 2, index: 7 });
-    let append = wire::Append { vote, previous, committed: previous, entries };
+    let append = wire::Append { vote, previous, committed: previous, entries, timed: false };
     let call = wire::consensus_request::Call::Append(append);
     let request = wire::ConsensusRequest { id: 1, shard: vec![5; 16].into(), call: Some(call) };
     requests.retain(|sample| raft::consensus_request(sample).is_ok());

@@ -109,6 +109,18 @@ fn owner_sees_a_paused_command_and_skips_its_backlog() {
     activate_policy(&cluster, &receiver.target(true));
     let hook = Hook::create(&cluster, "bob", &room, "Deployer", &["--url", &url, "--command", "/deploy"]);
     assert!(hook.signing_secret.starts_with("whsec_") && hook.url.is_empty(), "{hook:?}");
+    let warnings = |policy: &str| {
+        let draft = cluster.data().join("draft.toml");
+        std::fs::write(&draft, policy).unwrap();
+        let output = cluster.try_run("alice", 0, &["policy", "check", draft.to_str().unwrap()]);
+        assert!(output.status.success(), "{output:?}");
+        String::from_utf8(output.stderr).unwrap()
+    };
+    assert!(!warnings(&receiver.target(false)).contains(&hook.id));
+    let (id, address) = (&hook.id, receiver.address);
+    let expected =
+        format!("Webhook {id} in room {room} would be blocked: `webhook_targets` does not allow http://{address}\n");
+    assert_eq!(warnings("[[webhook_targets]]\nhost = \"example.org\"\n"), expected);
 
     receiver.respond(410, "");
     cluster.run("bob", 0, &["send", &room, "/deploy old"]);

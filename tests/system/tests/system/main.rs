@@ -80,6 +80,7 @@ mod rooms;
 mod search;
 mod sign_in;
 mod spam_throttle;
+mod telemetry;
 mod terminal;
 mod threads;
 mod timeouts;

@@ -103,6 +103,13 @@ async fn metrics_show_replication_lag_and_new_terms() {
         alice.say(&room, &n.to_string()).await;
     }
     eventually("the leader reports the lag", || sum("hansard_node_shard_replication_lag_entries") >= 10).await;
+    let is_named = |line: &str| {
+        line.starts_with("hansard_node_replica_lag_entries{")
+            && line.contains(&format!("replica=\"node{}\"", follower + 1))
+            && line.rsplit(' ').next().unwrap().parse::<u64>().unwrap() >= 10
+    };
+    let pages = || cluster.ready.nodes.iter().filter_map(|node| crate::harness::get(&node.metrics, "/metrics"));
+    eventually("the lag names the replica", || pages().any(|page| page.lines().any(is_named))).await;
     eventually("the others apply all that is committed", || sum("hansard_node_shard_apply_lag_entries") == 0).await;
     cluster.restart_child(&format!("node{}", follower + 1));
     eventually("the follower catches up", || sum("hansard_node_shard_replication_lag_entries") == 0).await;

@@ -12,6 +12,7 @@ use hansard_patience::within;
 use hansard_proto::v1::Visibility;
 use serde_json::Value;
 
+use crate::caller::{Caller, text};
 use crate::harness::{Browser, Cluster, ExtraRouter, eventually, metric, shared};
 
 /// A typical phishing message.
@@ -199,6 +200,13 @@ async fn browser_flood_is_slowed_and_reported_to_operators() {
     assert!(table.contains("carol") && table.contains("Counted from the audit log since"), "{table}");
     let accesses = cluster.run("alice", 0, &["audit", "log", "--kind", "auditor_read"]);
     assert!(accesses.contains("most active users since"), "{accesses}");
+    let (ann, dan) = (Caller::new(cluster, "ranked-ann"), Caller::new(cluster, "ranked-dan"));
+    let direct = text(&ann.ok("RoomService/OpenDirectRoom", serde_json::json!({"person": dan.id}))["room"]["id"]);
+    ann.say(&direct, "between us");
+    let rooms = lines(&cluster.run("alice", 0, &[&busiest[..], &["--rooms", "--output", "json"]].concat()));
+    let count = |id: &str| rooms.iter().find(|busy| busy["room"] == id).map(|busy| text(&busy["messages"]));
+    assert_eq!((count(&room), count(&direct)), (Some(sent.to_string()), None), "{rooms:?}");
+    assert!(count("").is_some_and(|messages| messages != "0"), "direct messages count together: {rooms:?}");
     let refused = cluster.try_run("mallory", 0, &busiest);
     assert!(!refused.status.success() && refused.stdout.is_empty(), "only for operators: {refused:?}");
 }

@@ -1,4 +1,4 @@
-//! Handles calls about the policy: how it applies to users, and which rooms a draft would split.
+//! Handles calls about the policy: how it applies to users, and which rooms and webhooks a draft would affect.
 
 use std::{collections::BTreeSet, sync::Arc};
 
@@ -8,6 +8,7 @@ use hansard_domain::meta::Replay;
 use hansard_domain::meta::compliance::policy::{self, ContentRule, Policy, PolicyRow, Segments};
 use hansard_domain::meta::identity::members_of;
 use hansard_domain::{PersonId, RoomId, ShardId, read};
+use hansard_policy::rules::hook_target;
 use hansard_proto::{
     cluster::v1::{self as wire, read_policy::About},
     convert::{self, bytes, id_of_bytes, optional_id_of_bytes},
@@ -31,6 +32,8 @@ use crate::{
 /// list.
 const MAX_APPROVERS: usize = 10;
 const MAX_ROOMS_PER_CALL: usize = 500;
+/// A call ends after the room in which it has found this many blocked webhooks, which bounds the response's size.
+const MAX_BLOCKED_HOOKS: usize = 200;
 /// The maximum number of users named in the audit event of an access.
 const MAX_NAMED_PEOPLE: usize = 20;
 /// How long a rule is reported after it stopped applying to a user, in microseconds: 30 days, so that a monthly review
@@ -220,7 +223,7 @@ fn as_of(rows: &ShardRows, at_us: i64) -> Result<Replay, StoreError> {
     }
 }
 
-/// Lists the rooms of a shard from which a draft policy would remove members.
+/// Lists the rooms of a shard from which a draft policy would remove members, and the webhooks that it would block.
 pub(crate) async fn check_rooms(
     node: &Arc<Node>,
     shard: &ShardHandle,
@@ -235,32 +238,60 @@ pub(crate) async fn check_rooms(
     let (rules, now_us) = (node.member.host.rules().clone(), node.member.seams.clock.now_us());
     let query = move |rows: &ShardRows| {
         let rooms = read::room_ids(rows, None, after, MAX_ROOMS_PER_CALL)?;
-        let Some(meta) = rules.meta()? else { return Ok((Vec::new(), rooms)) };
+        let last = rooms.items.last().map(|room| bytes(*room)).unwrap_or_default();
+        let mut page = wire::SplitRooms { last, more: rooms.more, ..Default::default() };
+        let Some(meta) = rules.meta()? else { return Ok(page) };
         let standings = |people: &[PersonId]| -> Result<Vec<Segments>, StoreError> {
             people.iter().map(|person| policy::segments_of(&meta, &draft, *person)).collect()
         };
-        let mut split = Vec::new();
+        let active = rules.policy();
         for room in &rooms.items {
             let may_share_room = |pair| policy::may_share(&meta, &draft, *room, pair, now_us);
             let leaving = excluded_members(rows, &draft, *room, standings, may_share_room)?;
             if let Some(first) = leaving.first() {
                 let view = read::room_view(rows, *first, *room)?.ok();
-                split.push(wire::SplitRoom {
+                page.rooms.push(wire::SplitRoom {
                     room: bytes(*room),
                     name: view.as_ref().map_or_else(String::new, |view| view.name.clone()),
                     members: view.map_or(0, |view| view.members),
                     leaving: leaving.into_iter().map(bytes).collect(),
                 });
             }
+            page.blocked_hooks.extend(blocked_hooks(rows, *room, &draft, active.as_deref())?);
+            if page.blocked_hooks.len() >= MAX_BLOCKED_HOOKS {
+                return Ok(wire::SplitRooms { last: bytes(*room), more: true, ..page });
+            }
         }
-        Ok((split, rooms))
+        Ok(page)
     };
-    let (split, rooms) = shard.read(query).await.map_err(reply::reading)?;
+    let page = shard.read(query).await.map_err(reply::reading)?;
     // Record which users the response reveals before returning it.
-    let description = format!("conversations that a policy would split{}", describe_removed(&split));
+    let description = format!("conversations that a policy would split{}", describe_removed(&page.rooms));
     audit::record_access_by_role(node, caller, "", description).await?;
-    let last = rooms.items.last().map(|room| bytes(*room)).unwrap_or_default();
-    Ok(wire::SplitRooms { rooms: split, last, more: rooms.more })
+    Ok(page)
+}
+
+/// Returns a room's webhooks whose targets `draft` does not allow. It omits a URL's path, which often has a secret.
+fn blocked_hooks(
+    rows: &ShardRows,
+    room: RoomId,
+    draft: &Policy,
+    active: Option<&Policy>,
+) -> Result<Vec<wire::BlockedHook>, StoreError> {
+    let mut blocked = Vec::new();
+    for hook in read::hooks::all_in(rows, room)? {
+        if let Some(url) = hook.target().filter(|url| hook_target(Some(draft), url).is_err())
+            && read::hooks::has_access(rows, &hook)?
+        {
+            blocked.push(wire::BlockedHook {
+                hook: bytes(hook.id),
+                room: bytes(room),
+                origin: format!("{}://{}", if url.is_tls() { "https" } else { "http" }, url.authority()),
+                already_blocked: hook_target(active, &url).is_err(),
+            });
+        }
+    }
+    Ok(blocked)
 }
 
 /// Describes the users who would be removed from rooms, for the audit event of the access.

@@ -35,20 +35,28 @@ impl Read for v1::ListBusiestRequest {
         if since_us < cx.node.member.seams.clock.now_us() - abuse::UNSCOPED_LOOKBACK_US {
             return Err(invalid("`since` must be within the last day: older activity is not counted"));
         }
-        audit::record_list_access(
-            cx.node,
-            cx.caller,
-            format!("most active users since {}", convert::timestamp(since_us)),
-        )
-        .await?;
+        let ranked = if self.rooms { "rooms" } else { "users" };
+        let description = format!("most active {ranked} since {}", convert::timestamp(since_us));
+        audit::record_list_access(cx.node, cx.caller, description).await?;
+        let response = v1::ListBusiestResponse { since: self.since, ..Default::default() };
+        if self.rooms {
+            let found = cx.rows(move |rows| read::busiest_rooms(rows, id, since_us, limit)).await?;
+            let rooms = found.ranked.into_iter().map(|(room, written)| v1::BusyRoom {
+                room: room.map(|room| room.to_string()).unwrap_or_default(),
+                messages: written.messages,
+                others: written.others,
+                bytes: written.bytes,
+            });
+            return Ok(v1::ListBusiestResponse { rooms: rooms.collect(), estimated: found.is_estimate, ..response });
+        }
         let found = cx.rows(move |rows| read::busiest(rows, id, since_us, limit)).await?;
-        let people = found.people.into_iter().map(|(person, written)| v1::BusyPerson {
+        let people = found.ranked.into_iter().map(|(person, written)| v1::BusyPerson {
             person: person.to_string(),
             messages: written.messages,
             others: written.others,
             bytes: written.bytes,
         });
-        Ok(v1::ListBusiestResponse { people: people.collect(), since: self.since, estimated: found.is_estimate })
+        Ok(v1::ListBusiestResponse { people: people.collect(), estimated: found.is_estimate, ..response })
     }
 }
 

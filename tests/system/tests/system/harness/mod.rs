@@ -10,6 +10,7 @@ mod hooks;
 mod http;
 mod keys;
 mod offices;
+pub mod otlp;
 mod paths;
 mod person;
 mod port;
