@@ -70,6 +70,10 @@ pub struct NodeConfig {
     pub election: Duration,
     /// How long the node waits for its turn to drain after a stop request. If zero, it stops immediately.
     pub drain_wait: Duration,
+    /// How long the node waits after a stop request until its shards have a quorum without it. Overrides `drain_wait`.
+    pub shutdown_wait: Option<Duration>,
+    /// How long another node must be dead before this node replaces it, while it leads `meta`.
+    pub replace_after: Option<Duration>,
     /// For this long after its start, the node asks not to be given leaderships. Routers may still resolve its name to
     /// an earlier address.
     pub leadership_delay: Duration,
@@ -169,6 +173,8 @@ impl NodeConfig {
             heartbeat: Duration::from_millis(250),
             election: Duration::from_millis(1_000),
             drain_wait: Duration::ZERO,
+            shutdown_wait: None,
+            replace_after: None,
             leadership_delay: Duration::ZERO,
             snapshot_entries: None,
             log_bytes: Tuning::default().log_bytes,

@@ -1,9 +1,10 @@
 //! Makes stopping nodes take turns, so that simultaneous rolling restarts in two offices do not take down two voters of
 //! one shard.
 //!
-//! Each node draws a ticket higher than all tickets it has seen. It then polls the other voters of its shards until
-//! none has a lower ticket, is unreachable, or lags (Ricart and Agrawala's mutual exclusion). No leader coordinates the
-//! turns: the leader of `meta` would lose that state when it stops, and an isolated office has no such leader.
+//! Each node draws a ticket higher than all tickets it has seen. It then polls the other voters of its shards, and does
+//! not count on those that have a lower ticket, are unreachable, or lag (Ricart and Agrawala's mutual exclusion). No
+//! leader coordinates the turns: the leader of `meta` would lose that state when it stops, and an isolated office has
+//! no such leader.
 
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -73,19 +74,28 @@ enum VoterState {
 /// The voters of each Raft group in which this node votes, itself included.
 type Groups = BTreeMap<ShardId, Vec<NodeInfo>>;
 
-/// Waits until it is this node's turn to stop, for at most the configured `drain_wait`. The node keeps serving and
-/// voting meanwhile.
+/// The states of the other voters of those groups.
+type States = BTreeMap<NodeId, VoterState>;
+
+/// Waits until it is this node's turn to stop, for at most `shutdown_wait` or else `drain_wait`. The node keeps
+/// serving and voting meanwhile.
 pub(crate) async fn wait(node: &ClusterMember, tickets: &Tickets) {
-    if node.config.drain_wait.is_zero() {
+    let limit = node.config.shutdown_wait.unwrap_or(node.config.drain_wait);
+    if limit.is_zero() {
         return;
     }
     let ticket = tickets.draw();
+    let own = (ticket, node.local.id);
     let mut logged = String::new();
     let turn = async {
         loop {
             let groups = groups(node);
             let states = poll_voters(node, ticket, &groups).await;
-            let Some(why) = blocker((ticket, node.local.id), &groups, &states) else { return };
+            let why = match node.config.shutdown_wait {
+                Some(_) => quorum_blocker(own, &groups, &states, |id| node.reachable(id)),
+                None => blocker(own, &groups, &states),
+            };
+            let Some(why) = why else { return };
             if why != logged {
                 tracing::info!(why, "waiting for this node's turn to stop");
                 logged = why;
@@ -93,27 +103,20 @@ pub(crate) async fn wait(node: &ClusterMember, tickets: &Tickets) {
             sleep(POLL_INTERVAL).await;
         }
     };
-    if timeout(node.config.drain_wait, turn).await.is_err() {
+    if timeout(limit, turn).await.is_err() {
         tracing::warn!(why = logged, "stopping out of turn: shards may be unavailable until a voter returns");
     }
 }
 
 /// Draws a ticket, and returns a shard that would have no quorum if this node stopped now.
 pub(crate) async fn dependent_shard(node: &ClusterMember, tickets: &Tickets) -> Option<ShardId> {
-    let (own, groups) = (tickets.draw(), groups(node));
-    let states = poll_voters(node, own, &groups).await;
-    let stays = |shard: &ShardId, id: NodeId| match states.get(&id) {
-        Some(VoterState::Running { ticket, caught_up }) => {
-            caught_up.contains(shard) && ticket.is_none_or(|ticket| (ticket, id) > (own, node.local.id))
-        }
-        _ => false,
-    };
-    groups.iter().find_map(|(shard, voters)| {
-        (voters.iter().filter(|voter| stays(shard, voter.id)).count() <= voters.len() / 2).then_some(*shard)
-    })
+    let (ticket, groups) = (tickets.draw(), groups(node));
+    let states = poll_voters(node, ticket, &groups).await;
+    let own = (ticket, node.local.id);
+    groups.iter().find_map(|(shard, voters)| (!has_quorum_without(own, *shard, voters, &states)).then_some(*shard))
 }
 
-async fn poll_voters(node: &ClusterMember, ticket: u64, groups: &Groups) -> BTreeMap<NodeId, VoterState> {
+async fn poll_voters(node: &ClusterMember, ticket: u64, groups: &Groups) -> States {
     let others: BTreeSet<_> =
         groups.values().flatten().map(|voter| voter.id).filter(|id| *id != node.local.id).collect();
     let states = join_all(others.iter().map(|id| poll_voter(node, *id, ticket, groups))).await;
@@ -156,9 +159,43 @@ async fn poll_voter(node: &ClusterMember, other: NodeId, ticket: u64, groups: &G
     }
 }
 
-/// Returns the reason why the node with this ticket and id must not stop now, if any. For equal tickets, the lower id
-/// goes first.
-fn blocker(own: (u64, NodeId), groups: &Groups, others: &BTreeMap<NodeId, VoterState>) -> Option<String> {
+/// Returns why the node with the ticket and id `own` cannot count on a voter of a shard, if it cannot. For equal
+/// tickets, the lower id goes first.
+fn absence(own: (u64, NodeId), shard: ShardId, voter: NodeId, state: &VoterState) -> Option<&'static str> {
+    match state {
+        VoterState::Running { ticket: Some(ticket), .. } if (*ticket, voter) < own => Some("stops first"),
+        VoterState::Running { caught_up, .. } => (!caught_up.contains(&shard)).then_some("has not caught up"),
+        VoterState::Unreachable | VoterState::Broken => Some("is unreachable"),
+    }
+}
+
+fn has_quorum_without(own: (u64, NodeId), shard: ShardId, voters: &[NodeInfo], others: &States) -> bool {
+    let stays = |id: NodeId| others.get(&id).is_some_and(|state| absence(own, shard, id, state).is_none());
+    voters.iter().filter(|voter| stays(voter.id)).count() > voters.len() / 2
+}
+
+/// The rule of `shutdown_wait`: returns why a shard would lose its quorum if the node stopped now, if one would.
+fn quorum_blocker(
+    own: (u64, NodeId),
+    groups: &Groups,
+    others: &States,
+    is_reachable: impl Fn(NodeId) -> bool,
+) -> Option<String> {
+    // One late response must not make a group look as if it had no quorum to protect.
+    let runs = |id: NodeId| is_reachable(id) || matches!(others.get(&id), Some(VoterState::Running { .. }));
+    let has_quorum = |voters: &[NodeInfo]| voters.iter().filter(|voter| runs(voter.id)).count() > voters.len() / 2;
+    // A group of one or two voters never has a quorum without this node, so waiting does not help it.
+    let mut protected = groups.iter().filter(|(_, voters)| voters.len() > 2 && has_quorum(voters));
+    let (shard, voters) = protected.find(|(shard, voters)| !has_quorum_without(own, **shard, voters, others))?;
+    let reason = |voter: &NodeInfo| {
+        let what = absence(own, *shard, voter.id, others.get(&voter.id)?)?;
+        Some(format!("{} {what}", voter.name))
+    };
+    Some(voters.iter().filter_map(reason).collect::<Vec<_>>().join(", and "))
+}
+
+/// The rule of `drain_wait`: returns why the node must not stop now, if there is a reason.
+fn blocker(own: (u64, NodeId), groups: &Groups, others: &States) -> Option<String> {
     if is_cluster_stopping(groups, others) {
         return None;
     }
@@ -168,12 +205,8 @@ fn blocker(own: (u64, NodeId), groups: &Groups, others: &BTreeMap<NodeId, VoterS
     let mut working = groups.iter().filter(|(_, voters)| voters.iter().filter(runs).count() > voters.len() / 2);
     working.find_map(|(shard, voters)| {
         voters.iter().find_map(|voter| {
-            let what = match others.get(&voter.id)? {
-                VoterState::Running { ticket: Some(ticket), .. } if (*ticket, voter.id) < own => "stops first",
-                VoterState::Running { caught_up, .. } if !caught_up.contains(shard) => "has not caught up",
-                VoterState::Unreachable => "is unreachable",
-                VoterState::Running { .. } | VoterState::Broken => return None,
-            };
+            let state = others.get(&voter.id).filter(|state| !matches!(state, VoterState::Broken))?;
+            let what = absence(own, *shard, voter.id, state)?;
             Some(format!("{} {what}", voter.name))
         })
     })
@@ -181,7 +214,7 @@ fn blocker(own: (u64, NodeId), groups: &Groups, others: &BTreeMap<NodeId, VoterS
 
 /// Whether the whole cluster is being stopped. Returns `false` if each site has only one node, since rolling restarts
 /// that begin at all sites at once look the same.
-fn is_cluster_stopping(groups: &Groups, others: &BTreeMap<NodeId, VoterState>) -> bool {
+fn is_cluster_stopping(groups: &Groups, others: &States) -> bool {
     let is_broken = |id| matches!(others.get(id), Some(VoterState::Broken));
     let voters = groups.values().flatten().filter(|voter| !is_broken(&voter.id));
     let sites: BTreeMap<NodeId, &str> = voters.map(|voter| (voter.id, voter.site.as_str())).collect();
@@ -229,6 +262,31 @@ mod tests {
         assert_eq!(held_by(["a", "b", "c"], Unreachable, Unreachable), None, "there is no quorum");
         assert_eq!(held_by(["a", "a", "c"], Unreachable, running(Some(1))), None, "all nodes are stopping");
         assert!(held_by(["a", "a", "c"], Unreachable, running(None)).is_some(), "one node keeps running");
+    }
+
+    /// Applies the rule of `shutdown_wait` to node 1, which has ticket 5 and votes with `others` at one site.
+    fn quorum_held_by(others: Vec<VoterState>, reachable: &[NodeId]) -> Option<String> {
+        let voter = |id| NodeInfo { id, name: format!("n{id}"), site: "a".into(), address: String::new() };
+        let groups = [(SHARD, (1..).take(others.len() + 1).map(voter).collect())].into();
+        quorum_blocker((5, 1), &groups, &(2..).zip(others).collect(), |id| id == 1 || reachable.contains(&id))
+    }
+
+    #[test]
+    fn shutdown_waits_for_a_quorum_even_if_all_nodes_are_stopping() {
+        let held = |others| quorum_held_by(others, &[]);
+        assert_eq!(held(vec![running(Some(5)), running(Some(6))]), None);
+        assert_eq!(held(vec![running(Some(4)), running(Some(6))]).unwrap(), "n2 stops first");
+        assert_eq!(held(vec![Unreachable, running(Some(6))]).unwrap(), "n2 is unreachable");
+        assert_eq!(held(vec![Broken, running(None)]).unwrap(), "n2 is unreachable");
+        assert_eq!(held(vec![Broken, running(None), running(None), running(None)]), None, "three of five stay");
+        assert!(quorum_held_by(vec![Unreachable, Unreachable], &[3]).is_some(), "n3 only responded late");
+    }
+
+    #[test]
+    fn shutdown_does_not_wait_for_a_quorum_that_cannot_be_kept() {
+        for others in [vec![], vec![running(None)], vec![Unreachable, Broken]] {
+            assert_eq!(quorum_held_by(others, &[]), None);
+        }
     }
 
     #[test]

@@ -50,5 +50,6 @@ pub use clocks::{Clocks, UntrustedTime, WrongClock};
 pub use config::{DEFAULT_SHARDS, MAX_SHARDS, Memory, NodeConfig, OpenStore, Seams};
 pub use error::RunError;
 pub use inspect::{Inspector, NodeReport};
+pub use meta::configured_name;
 pub use run::{NodeHandle, run};
 pub use shard::LeaseState;

@@ -101,8 +101,9 @@ impl NodeHandle {
         self.node.checkpoints.keys.renew(&*self.node.member.seams.entropy).map_err(|error| error.to_string())
     }
 
-    /// Waits until this node can stop without a shard losing a second voter, for at most [`NodeConfig::drain_wait`].
-    /// The node keeps serving meanwhile. From the first call on, other nodes wait for this node, so shut it down next.
+    /// Waits until this node can stop without a shard losing a second voter, for at most
+    /// [`NodeConfig::shutdown_wait`] or [`NodeConfig::drain_wait`]. The node keeps serving meanwhile. From the first call
+    /// on, other nodes wait for this node, so shut it down next.
     pub async fn await_turn(&self) {
         drain_turns::wait(&self.node.member, &self.node.drain_tickets).await;
     }

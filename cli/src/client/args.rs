@@ -319,15 +319,19 @@ pub(crate) enum ClusterCommand {
         /// The node's id or name.
         node: String,
     },
-    /// Move all replicas off a node, then permanently remove it from the cluster.
+    /// Move all replicas off nodes, then permanently remove them from the cluster.
     ///
     /// `cluster join` cancels the removal while the node is still decommissioning.
     ///
     /// WARNING: once it is decommissioned, the node can never start again with its current data directory.
-    Decommission {
-        /// The node's id or name.
-        node: String,
-    },
+    Decommission(super::decommission::DecommissionArgs),
+    /// Replace a node with a standby node, and wait until the replicas have moved.
+    ///
+    /// Waits for a standby node with the same name, activates it, and decommissions the old node. You can interrupt and
+    /// repeat the command at any time.
+    ///
+    /// WARNING: once it is decommissioned, the old node can never start again with its current data directory.
+    Replace(super::replace::ReplaceArgs),
     /// Transfer a shard's leadership to another voter, and pin it there until `cluster rebalance`.
     Transfer {
         /// The shard's id or name.

@@ -11,7 +11,7 @@ use prost_types::Timestamp;
 use super::args::ClusterCommand;
 use super::layout::{self, PreviewArgs};
 use super::shards::ShardsCommand;
-use super::{failover, forecast, offices, operator, shards};
+use super::{decommission, failover, forecast, offices, operator, replace, shards};
 use crate::connect::{ConnectArgs, RetryArgs};
 use crate::exit::Failure;
 use crate::output::{Output, print, render};
@@ -29,7 +29,16 @@ pub(crate) async fn run(
     {
         return show(options.output, &status);
     }
-    let client = repeat.with(options.connect().await?);
+    let session = options.connect().await?;
+    let client = repeat.with(session.clone());
+    // These commands make several requests, which cannot share an id. They can be repeated without one.
+    match &command {
+        ClusterCommand::Replace(args) => return replace::run(&session, options.output, preview, args).await,
+        ClusterCommand::Decommission(args) if args.wait || args.nodes.len() > 1 => {
+            return decommission::run(&session, options.output, preview, args).await;
+        }
+        _ => {}
+    }
     match layout_change(&client, &command).await? {
         change if preview.dry_run => return layout::dry_run(&client, options.output, change).await,
         Some(change) => layout::confirm(&client, change, preview.yes).await?,
@@ -67,11 +76,12 @@ pub(crate) async fn run(
                 render::object(&response)?,
             )
         }
-        ClusterCommand::Decommission { node } => {
-            let node = node_id(&client, &node).await?;
+        ClusterCommand::Decommission(args) => {
+            let node = node_id(&client, &args.nodes[0]).await?;
             let response = client.decommission_node(node).await?;
-            (format!("node {node} is being decommissioned; see `hansard cluster status`"), render::object(&response)?)
+            (decommission::started(node), render::object(&response)?)
         }
+        ClusterCommand::Replace(_) => unreachable!("handled above"),
         ClusterCommand::Transfer { shard, to } => {
             let to = node_id(&client, &to).await?;
             let response = client.transfer_leader(&shard, to).await?;
@@ -131,8 +141,9 @@ async fn layout_change(client: &Client, command: &ClusterCommand) -> anyhow::Res
         ClusterCommand::Join { node } => {
             Change::JoinNode(v1::JoinNodeRequest { request_id, node: node_id(client, node).await? })
         }
-        ClusterCommand::Decommission { node } => {
-            Change::DecommissionNode(v1::DecommissionNodeRequest { request_id, node: node_id(client, node).await? })
+        ClusterCommand::Decommission(args) => {
+            let node = node_id(client, &args.nodes[0]).await?;
+            Change::DecommissionNode(v1::DecommissionNodeRequest { request_id, node })
         }
         ClusterCommand::Transfer { shard, to } => {
             let to_node = node_id(client, to).await?;

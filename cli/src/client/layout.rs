@@ -79,11 +79,14 @@ fn requested_change(approval: Act) -> Option<Change> {
 }
 
 async fn warnings_of(client: &Client, change: Change) -> Vec<String> {
+    let is_several = matches!(change, Change::Nodes(_));
     match tokio::time::timeout(PREVIEW_TIMEOUT, client.preview_layout(change)).await {
         Ok(Ok(preview)) => preview.warnings,
         Err(_) | Ok(Err(ClientError::Unknown { .. } | ClientError::Unreachable(_))) => {
             vec!["the cluster did not report the effect of this change in time".to_owned()]
         }
+        // The first requests may succeed even if a later one is refused.
+        Ok(Err(error)) if is_several => vec![format!("the cluster cannot predict the effect of this change: {error}")],
         // The command reports a refusal itself. It can also succeed, as a retry or with a release that has no previews.
         Ok(Err(_)) => Vec::new(),
     }

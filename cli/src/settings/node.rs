@@ -11,6 +11,7 @@ use hansard_runtime::net::Transport;
 use hansard_storage::{KeyFile, KeySource, Keyring};
 
 use super::table::{Flags, settings};
+use crate::parse::duration;
 use crate::settings;
 
 settings! {
@@ -35,7 +36,9 @@ settings! {
         cluster_key: Option<PathBuf>, "FILE", "", "The key file from `hansard key make`, which enables encryption of message content at rest. Use the same file on every node";
         heartbeat_ms: u64, "MS", "250", "The heartbeat interval. A node is considered down after three missed heartbeats";
         election_ms: u64, "MS", "1000", "The minimum election timeout. It applies when a leader's failure is not detected in any other way";
-        drain_wait_s: u64, "S", "0", "The maximum delay of a shutdown, up to 90 seconds, while another voter of this node's shards is stopping, down or catching up. A second signal ends the wait. Use it if sites are updated independently";
+        drain_wait_s: u64, "S", "0", "The maximum delay of a shutdown, up to 90 seconds, while another voter of this node's shards is stopping, down or catching up. A second signal ends the wait. Unlike with `shutdown_wait`, the nodes stop together if all of them are stopping";
+        shutdown_wait: Option<String>, "DURATION", "", "After a stop signal, keep serving for up to this long, such as 3m, until each of this node's shards has a caught-up quorum without it. Nodes that are stopped together take turns. A second signal ends the wait. It overrides `drain_wait_s` [default: off]";
+        replace_after: Option<String>, "DURATION", "", "Replace a node that has been dead for this long, such as 30m, with a standby node or the remaining nodes, unless the cluster would then survive less. Use the same value on every node [default: off]";
         log_bytes: u64, "BYTES", "536870912", "The amount of Raft log to retain for lagging replicas. Replicas that are further behind need a snapshot";
         snapshot_bytes_per_second: u64, "BYTES", "25165824", "The bandwidth limit for replica catch-up. It applies separately to snapshots sent, snapshots received and old log entries sent";
         forget_within_s: u64, "S", "3600", "The time within which erased content is removed from the disk, including old files and the Raft log";
@@ -103,6 +106,8 @@ pub(crate) fn config(settings: &mut NodeSettings) -> Result<NodeConfig> {
         heartbeat: Duration::from_millis(settings.heartbeat_ms),
         election: Duration::from_millis(settings.election_ms),
         drain_wait: Duration::from_secs(settings.drain_wait_s),
+        shutdown_wait: duration_or_off("shutdown_wait", settings.shutdown_wait.as_deref())?,
+        replace_after: duration_or_off("replace_after", settings.replace_after.as_deref())?,
         leadership_delay: leadership_delay(settings.advertise.as_deref().unwrap_or(&settings.listen)),
         log_bytes: settings.log_bytes,
         snapshot_bytes_per_second: settings.snapshot_bytes_per_second,
@@ -113,6 +118,11 @@ pub(crate) fn config(settings: &mut NodeSettings) -> Result<NodeConfig> {
         memory: memory(settings)?,
         ..NodeConfig::new(name, settings.site.clone(), settings.data.clone())
     })
+}
+
+fn duration_or_off(name: &str, text: Option<&str>) -> Result<Option<Duration>> {
+    let text = text.filter(|text| !matches!(*text, "" | "off" | "0" | "0s"));
+    text.map(duration::parse).transpose().map_err(|why| anyhow::anyhow!("bad configuration: {name}: {why}, or off"))
 }
 
 fn node_id(text: &str) -> Result<u64> {
@@ -172,6 +182,14 @@ mod tests {
             NodeSettings { name: Some("node1".to_owned()), memory_bytes: Some(768 << 20), ..NodeSettings::default() };
         let expected = NodeConfig::new("node1".to_owned(), "default".to_owned(), PathBuf::from("data/node"));
         assert_eq!(format!("{:?}", config(&mut settings).unwrap()), format!("{expected:?}"));
+    }
+
+    #[test]
+    fn optional_duration_is_parsed_or_off() {
+        let parse = |text| duration_or_off("replace_after", Some(text)).map_err(|error| error.to_string());
+        assert_eq!(parse("30m"), Ok(Some(Duration::from_secs(1_800))));
+        assert_eq!([parse("off"), parse("0s")], [Ok(None), Ok(None)]);
+        assert!(parse("30").unwrap_err().contains("replace_after: invalid duration"));
     }
 
     #[test]

@@ -32,7 +32,7 @@ pub(crate) fn command(node: &ClusterMember, actor: PersonId, request: RequestId,
 
 /// Returns the fallback name for a node whose own name is taken, and logs a warning.
 pub(crate) fn fallback_name(node: &NodeInfo) -> String {
-    let name = format!("{}-{:08x}", node.name, node.id >> 32);
+    let name = format!("{}{}", node.name, name_suffix(node.id));
     tracing::warn!(
         node = node.id,
         name = node.name,
@@ -40,6 +40,15 @@ pub(crate) fn fallback_name(node: &NodeInfo) -> String {
         "two nodes have the same name, so this node is registered under another: set a unique `name` on each"
     );
     name
+}
+
+/// Returns a node's `name` setting, given the name under which it is registered.
+pub fn configured_name(registered: &str, id: u64) -> &str {
+    registered.strip_suffix(&name_suffix(id)).unwrap_or(registered)
+}
+
+fn name_suffix(id: u64) -> String {
+    format!("-{:08x}", id >> 32)
 }
 
 /// Whether the node has not been decommissioned.

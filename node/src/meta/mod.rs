@@ -10,6 +10,7 @@ mod proposing;
 mod reading;
 pub(crate) mod time;
 
+pub use commands::configured_name;
 pub(crate) use commands::{by_system, command, fallback_name, is_present, listed};
 pub(crate) use proposing::{propose, register, targets as leaders_of_meta};
 pub(crate) use reading::{is_isolated, read};

@@ -11,6 +11,9 @@ use prometheus_client::{
 
 use crate::{raft::blocking::blocking, shard::Replica, state::Node};
 
+/// How long a run of `backup create` counts as a schedule: a day, and an hour's margin for a daily timer.
+const RECENT_BACKUP_US: i64 = 25 * 3_600 * 1_000_000;
+
 /// Reports how long each worker with pending work has been stalled. Only the leader of the shard that stores a worker's
 /// cursor reports the value.
 pub(super) fn encode(node: &Node, encoder: &mut DescriptorEncoder<'_>) -> Result<(), fmt::Error> {
@@ -38,8 +41,18 @@ pub(crate) fn stalled_cursors(node: &Node, keeper: &Replica) -> Vec<(i64, Cursor
         Some(next.header.time_us)
     };
     let cursors = read::cursors(&keeper.rows()).unwrap_or_default().into_iter();
-    let cursors = cursors.filter(|cursor| cursor.name != ON_DEMAND_BACKUPS);
-    cursors.map(|cursor| (stalled_us(now_us, cursor.moved_us, next_us(&cursor)), cursor)).collect()
+    let report = |cursor: Cursor| match cursor.name == ON_DEMAND_BACKUPS {
+        true => recent_backup(now_us, cursor).map(|cursor| (0, cursor)),
+        false => Some((stalled_us(now_us, cursor.moved_us, next_us(&cursor)), cursor)),
+    };
+    cursors.filter_map(report).collect()
+}
+
+/// Presents a recent run of `backup create` as a schedule. It never stalls but disappears, since the command may have
+/// been run only once.
+fn recent_backup(now_us: i64, cursor: Cursor) -> Option<Cursor> {
+    let is_recent = cursor.of == ShardId::META && now_us.saturating_sub(cursor.moved_us) < RECENT_BACKUP_US;
+    is_recent.then(|| Cursor { name: "backup-on-demand".to_owned(), ..cursor })
 }
 
 /// A stall counts only from the arrival of the next entry, since there was no work before it.
@@ -72,6 +85,13 @@ pub(super) fn search_coverage(node: &Node, encoder: &mut DescriptorEncoder<'_>) 
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn single_backup_counts_as_a_schedule_for_a_day() {
+        let cursor = || Cursor { name: ON_DEMAND_BACKUPS.to_owned(), of: ShardId::META, index: 0, moved_us: 0 };
+        let name_at = |hours: i64| recent_backup(hours * 3_600_000_000, cursor()).map(|cursor| cursor.name);
+        assert_eq!((name_at(24).as_deref(), name_at(26)), (Some("backup-on-demand"), None));
+    }
 
     #[test]
     fn worker_stall_is_measured_from_first_pending_entry() {

@@ -18,6 +18,7 @@ use hansard_proto::{
 use tokio::{sync::Mutex, time::Instant};
 
 use super::{
+    dead_nodes::DeadNodes,
     forming,
     leader_calls::{adjust, infos, is_member},
     meta_voters,
@@ -57,6 +58,7 @@ const REPLACEMENT_DELAY: Duration = Duration::from_secs(10);
 pub(crate) async fn run(node: &ClusterMember, directory: &DirectoryHub, move_lock: &Mutex<()>) {
     let (mut turn, mut pause) = (0, PERIOD);
     let mut leaderless_since = None;
+    let mut dead_nodes = DeadNodes::default();
     loop {
         if pause == PERIOD { node.host.tick(PERIOD) } else { tokio::time::sleep(pause) }.await;
         pause = PERIOD;
@@ -64,6 +66,7 @@ pub(crate) async fn run(node: &ClusterMember, directory: &DirectoryHub, move_loc
         let _guard = move_lock.lock().await;
         if !meta.leadership().borrow().serving || node.is_draining() {
             leaderless_since = None;
+            dead_nodes = DeadNodes::default();
             continue;
         }
         let view = || meta.view().borrow().clone();
@@ -79,6 +82,7 @@ pub(crate) async fn run(node: &ClusterMember, directory: &DirectoryHub, move_loc
                 );
             }
             audit(node, directory, &view(), turn).await;
+            dead_nodes.step(node, &view()).await;
             // Read the view again, because nodes may have joined or left during the audit.
             step(node, directory, &meta, &view(), &mut leaderless_since).await
         };

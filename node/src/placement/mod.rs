@@ -2,6 +2,7 @@
 
 pub(crate) mod balance;
 pub(crate) mod controller;
+mod dead_nodes;
 pub(crate) mod failover;
 mod forming;
 pub(crate) mod hosting;
@@ -9,6 +10,7 @@ mod leader_calls;
 mod leaders;
 pub(crate) mod membership;
 mod meta_voters;
+mod replacement;
 pub(crate) mod replica_reports;
 mod stalled_disk;
 mod steps;

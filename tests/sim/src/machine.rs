@@ -97,6 +97,7 @@ pub(crate) struct Machine {
     snapshot_entries: u64,
     quiet: bool,
     lying: bool,
+    replace_after: Option<Duration>,
 }
 
 fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
@@ -118,6 +119,7 @@ impl Machine {
             snapshot_entries: if plan.quiet { NEVER } else { plan.snapshot_entries },
             quiet: plan.quiet,
             lying: plan.lying,
+            replace_after: plan.replace_after,
         }
     }
 
@@ -236,8 +238,8 @@ impl Machine {
             entropy: Arc::new(SeededEntropy::new(self.seed ^ incarnation.wrapping_mul(0x9e37_79b9_7f4a_7c15))),
             open: Some(Arc::new(move |options| opener.open(options))),
         };
-        let config =
-            NodeConfig { newest_level, ..node_config(self.size, self.index, generation, self.snapshot_entries) };
+        let config = node_config(self.size, self.index, generation, self.snapshot_entries);
+        let config = NodeConfig { newest_level, replace_after: self.replace_after, ..config };
         match hansard_node::run(config, seams).await {
             Ok(handle) => {
                 let why = handle.fatal_error().await;

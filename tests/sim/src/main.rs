@@ -129,6 +129,7 @@ fn replay(seed: u64, args: Args) -> Result<bool> {
     let simulation = thread::Builder::new().stack_size(STACK).spawn(move || {
         trace::begin(!args.quiet, args.packets || file.is_some(), file);
         match hooks::scenario_seed(seed) {
+            _ if seed >= seed::FIRST_REPLACING_SEED => run::run(seed, args.lying),
             _ if seed >= world::FIRST_SEED => world::run(seed),
             growth::FIRST_SEED.. => growth::run(seed),
             offices::FIRST_SEED.. => offices::run(seed),

@@ -50,6 +50,8 @@ pub(crate) async fn run(seed: u64, orders: Orders, history: History) -> turmoil:
     let mut former = FormerReplicas::new();
     let (mut has_retention, mut is_held) = (false, false);
     let (may_leap, mut may_trust_leap) = (Plan::new(seed).leap.is_some(), false);
+    // In the other seeds with `replace_after`, the operator and the cluster compete.
+    let relies_on_cluster = Plan::new(seed).replace_after.is_some() && seed.is_multiple_of(2);
     loop {
         sleep(Duration::from_millis(rng.random_range(300..1_500))).await;
         let status = match client.cluster_status().await {
@@ -67,7 +69,8 @@ pub(crate) async fn run(seed: u64, orders: Orders, history: History) -> turmoil:
         let risen = status.level >= NEWEST as u32;
         // Read once, because the faults may end during this round, after the status was taken.
         let faults_ended = orders.borrow().faults_ended;
-        let is_stable = maintain_membership(&client, &status, &orders).await && (risen || !faults_ended);
+        let maintains = faults_ended || !relies_on_cluster;
+        let is_stable = maintains && maintain_membership(&client, &status, &orders).await && (risen || !faults_ended);
         if !risen && (faults_ended || rng.random_ratio(1, 4)) {
             trace_result("upgrade the cluster", client.upgrade_cluster().await);
         }

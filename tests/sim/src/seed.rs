@@ -13,6 +13,9 @@ use crate::{
     layout::{INITIAL_NODES, NODES, ROUTERS, Size, USUAL},
 };
 
+/// From this seed on, the main simulation runs with nodes that replace dead nodes by themselves.
+pub(crate) const FIRST_REPLACING_SEED: u64 = 7_000_000_000;
+
 pub(crate) struct Plan {
     pub(crate) seed: u64,
     pub(crate) size: Size,
@@ -40,6 +43,8 @@ pub(crate) struct Plan {
     /// A simultaneous jump of all node clocks, as from a wrong time server: its time after the start of the faults, and
     /// its size in days.
     pub(crate) leap: Option<(Duration, i64)>,
+    /// The nodes' `replace_after`. It is shorter than many faults, so nodes that will return are replaced too.
+    pub(crate) replace_after: Option<Duration>,
 }
 
 impl Plan {
@@ -63,6 +68,7 @@ impl Plan {
             leap: rng
                 .random_ratio(1, 4)
                 .then(|| (Duration::from_millis(rng.random_range(8_000..20_000)), rng.random_range(2..4_000))),
+            replace_after: (seed >= FIRST_REPLACING_SEED).then(|| Duration::from_millis(rng.random_range(200..2_000))),
         }
     }
 

@@ -56,6 +56,11 @@ fn more_growth_seeds_pass_and_three_replay_to_the_same_trace() {
     pass(2_000_000_003, 5);
 }
 
+#[test]
+fn more_seeds_with_automatic_replacement_pass_and_three_replay_to_the_same_trace() {
+    pass(7_000_000_000, 6);
+}
+
 /// The confined shard of this seed also has a room with webhooks.
 #[test]
 fn more_growth_seeds_fail_over_a_confined_shard() {

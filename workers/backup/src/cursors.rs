@@ -85,6 +85,17 @@ pub(super) async fn advance_confined(record: &Record, taken: &Manifest) -> Resul
     Ok(())
 }
 
+/// Records that `backup create` has succeeded, so that the cluster counts as backed up. The cursor's position is the
+/// backup's time in seconds, because a position in an idle log would not advance.
+pub(super) async fn report_success(record: &Record, taken: &Manifest) {
+    let seconds = u64::try_from(taken.until_us / 1_000_000).unwrap_or_default();
+    match record.move_cursor(ON_DEMAND_BACKUPS, ShardId::META, seconds).await {
+        // After a refusal, the cluster's feature level has no cursors yet.
+        Ok(_) | Err(RecordError::Refused { .. }) => {}
+        Err(error) => tracing::warn!(%error, "cannot report the backup to the cluster, so alerts will not count it"),
+    }
+}
+
 /// Returns the audit log size up to which other sites have copied each shard that this worker may not read,
 /// by ordinal. Omits the shards that no site has backed up.
 pub(super) async fn backed_up_elsewhere(record: &Record) -> Result<BTreeMap<usize, u64>> {

@@ -7,6 +7,7 @@ use hansard_domain::part::Part;
 use hansard_record::Record;
 
 use super::attachments::{AttachmentCopier, Extent, FileStores};
+use super::cursors;
 use super::job::BackupJob;
 use super::target::Target;
 
@@ -74,6 +75,9 @@ impl Backup<'_> {
         } else {
             Coverage::OwnShards
         };
+        if matches!(coverage, Coverage::Everything | Coverage::OwnShards) {
+            cursors::report_success(record, &manifest).await;
+        }
         let outcome = Outcome { id: manifest.id.clone(), until: manifest.until.clone(), coverage };
         on_done(&outcome)?;
         if let Some(keep) = keep {

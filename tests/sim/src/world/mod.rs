@@ -30,7 +30,7 @@ const TICK: Duration = Duration::from_millis(10);
 
 /// Whether the seed is a world with webhooks, drafts, link previews, statuses, imports and offboarding.
 pub(crate) fn has_features(seed: u64) -> bool {
-    seed >= FIRST_SEED && seed % 4 == 3
+    (FIRST_SEED..crate::seed::FIRST_REPLACING_SEED).contains(&seed) && seed % 4 == 3
 }
 
 /// Whether the world's losses happen while the layout is changing.

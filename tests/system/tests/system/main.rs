@@ -60,6 +60,7 @@ mod lost_shards;
 mod manual;
 mod messaging;
 mod metrics;
+mod node_maintenance;
 mod offices;
 mod operations;
 mod oversight;

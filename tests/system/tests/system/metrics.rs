@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use hansard_proto::v1::Visibility;
+use hansard_proto::v1::{GetBacklogRequest, GetBacklogResponse, Visibility};
 
 use crate::harness::{Cluster, Over, Person, eventually, get, metric, ready, repository_root, shared};
 
@@ -113,4 +113,18 @@ async fn metrics_show_replication_lag_and_new_terms() {
     let before = terms(other);
     cluster.kill(cluster.ready.nodes[survivor].pid);
     eventually("another term begins", || terms(other) > before).await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn backup_create_is_visible_to_the_alerts_and_the_web_client() {
+    let cluster = Cluster::start(&["--nodes", "1", "--routers", "1", "--shards", "1", "--no-search", "--no-files"]);
+    let series = r#"hansard_node_worker_still_seconds{worker="backup-on-demand""#;
+    let is_reported = || get(&cluster.ready.nodes[0].metrics, "/metrics").unwrap().contains(series);
+    assert!(!is_reported());
+    crate::backup::create(&cluster, tempfile::tempdir().unwrap().path());
+    assert!(is_reported());
+    let operator = crate::traffic::client(&cluster, "alice").await;
+    let backlog: GetBacklogResponse =
+        operator.call("hansard.v1.ClusterService/GetBacklog", &GetBacklogRequest {}, None).await.unwrap();
+    assert!(backlog.workers.iter().any(|worker| worker.name == "backup-on-demand"), "{backlog:?}");
 }

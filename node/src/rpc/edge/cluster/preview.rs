@@ -2,6 +2,7 @@
 
 use std::{collections::BTreeSet, sync::Arc};
 
+use hansard_domain::limits::MAX_NODES;
 use hansard_domain::meta::cluster::preview::view_after;
 use hansard_domain::meta::compliance::approvals::ApprovalAction;
 use hansard_domain::meta::identity::AccountAction;
@@ -60,6 +61,13 @@ fn actions(view: &MetaView, change: Change) -> Result<Vec<MetaAction>, Status> {
     let action = match change {
         Change::JoinNode(request) => MetaAction::ActivateNode(request.node),
         Change::DecommissionNode(request) => MetaAction::DecommissionNode(request.node),
+        Change::Nodes(v1::NodeChanges { join, decommission }) => {
+            if join.len() + decommission.len() > MAX_NODES {
+                return Err(invalid(format!("specify at most {MAX_NODES} nodes")));
+            }
+            let joins = join.into_iter().map(MetaAction::ActivateNode);
+            return Ok(joins.chain(decommission.into_iter().map(MetaAction::DecommissionNode)).collect());
+        }
         Change::TransferLeader(request) => {
             return check_transfer(view, shard_named(view, &request.shard)?, request.to_node).map(|()| Vec::new());
         }
