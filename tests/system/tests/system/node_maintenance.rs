@@ -7,13 +7,17 @@ use std::time::Duration;
 use hansard_patience::within;
 use serde_json::Value;
 
+use crate::evidence::wait_for_signing_keys;
 use crate::failover::{json, run};
 use crate::harness::{Cluster, eventually};
 use crate::traffic::Traffic;
 
-fn start(nodes: &str, setting: &str) -> Cluster {
+async fn start(nodes: usize, setting: &str) -> Cluster {
     let small = ["--routers", "1", "--shards", "2", "--no-search", "--no-files", "--no-push", "--no-webhooks"];
-    Cluster::start(&[&small[..], &["--nodes", nodes, "--node-setting", setting]].concat())
+    let cluster = Cluster::start(&[&small[..], &["--nodes", &nodes.to_string(), "--node-setting", setting]].concat());
+    // The status omits a decommissioned node that never had a key.
+    wait_for_signing_keys(&cluster, nodes).await;
+    cluster
 }
 
 fn log(cluster: &Cluster, name: &str) -> String {
@@ -42,7 +46,7 @@ fn interrupt_at(cluster: &Cluster, args: &[&str], text: &str) {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn replace_can_be_interrupted_and_repeated() {
-    let cluster = &start("3", "replace_after = 'off'");
+    let cluster = &start(3, "replace_after = 'off'").await;
     let traffic = Traffic::start(cluster, 1).await;
     traffic.wait_for_more(5).await;
     let old = cluster.ready.nodes[2].id.to_string();
@@ -69,7 +73,7 @@ async fn replace_can_be_interrupted_and_repeated() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn decommission_of_several_nodes_is_judged_by_the_final_layout() {
-    let cluster = &start("5", "replace_after = 'off'");
+    let cluster = &start(5, "replace_after = 'off'").await;
     let alice = |line: &str| run(cluster, "alice", 0, line);
     // Boston has node1 and node4, and can spare either but not both.
     assert!(!alice("cluster decommission node1 --wait --dry-run").contains("warning"));
@@ -91,7 +95,7 @@ async fn decommission_of_several_nodes_is_judged_by_the_final_layout() {
 // Promise heals-itself.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn dead_node_is_replaced_once_a_standby_keeps_the_redundancy() {
-    let cluster = &start("3", "replace_after = '2s'");
+    let cluster = &start(3, "replace_after = '2s'").await;
     let traffic = Traffic::start(cluster, 1).await;
     let old = cluster.ready.nodes[2].id.to_string();
     cluster.dev(&["kill", "node3"]);
@@ -112,7 +116,7 @@ async fn dead_node_is_replaced_once_a_standby_keeps_the_redundancy() {
 // Promise drains-take-turns.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn nodes_that_are_stopped_together_take_turns() {
-    let cluster = &start("3", "shutdown_wait = '10m'");
+    let cluster = &start(3, "shutdown_wait = '10m'").await;
     let traffic = Traffic::start(cluster, 2).await;
     traffic.wait_for_more(5).await;
     let mut stopping = Vec::from_iter((1..).zip(&cluster.ready.nodes).map(|(n, node)| (format!("node{n}"), node.pid)));
