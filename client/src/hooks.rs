@@ -24,6 +24,11 @@ impl HookSecret {
         Self(rng::random())
     }
 
+    /// Reads the output of [`Self::signing_secret`], so that several webhooks of one receiver can share a secret.
+    pub fn from_signing_secret(text: &str) -> Option<Self> {
+        BASE64.decode(text.strip_prefix("whsec_")?.as_bytes()).ok()?.try_into().ok().map(Self)
+    }
+
     /// Returns the path of the incoming webhook with this secret. Append it to the web client's address.
     pub fn path(&self, hook: &Hook) -> String {
         format!("/hooks/{}{}", hook.room, HEXLOWER.encode(&self.0))

@@ -1,16 +1,19 @@
 //! `hansard hook`: manages a room's webhooks and slash commands.
 
-use anyhow::Result;
+use std::path::PathBuf;
+
+use anyhow::{Context, Result};
 use clap::{Args, Subcommand};
 use hansard_client::v1::{CreateHookRequest, Hook, HookFailure, HookFailureCode, HookKind, HookState};
 use hansard_client::{Client, ClientError, HookSecret};
 use hansard_command::text::normalized;
+use hansard_webhooks::slack_app_url;
 use serde_json::json;
 
 use super::advice::{CreatorOnly, NewSecret};
 use crate::connect::{ConnectArgs, RetryArgs};
 use crate::exit::Failure;
-use crate::lookup::people::{NameCache, is_id};
+use crate::lookup::people::{NameCache, bot_id, is_id};
 use crate::lookup::rooms::room_id;
 use crate::output::{Output, print, render};
 
@@ -43,6 +46,8 @@ enum HookCommand {
         #[command(flatten)]
         which: WhichHook,
         #[command(flatten)]
+        secret: SecretArgs,
+        #[command(flatten)]
         web: WebUrlArgs,
     },
     /// Take over a webhook whose creator has left, and print its new URL or signing secret (room owners).
@@ -54,6 +59,8 @@ enum HookCommand {
         /// For an outgoing webhook or slash command: the URL that will receive the room's messages.
         #[arg(long, value_name = "URL")]
         url: Option<String>,
+        #[command(flatten)]
+        secret: SecretArgs,
         #[command(flatten)]
         web: WebUrlArgs,
     },
@@ -81,6 +88,15 @@ struct CreateArgs {
     /// Create a slash command, which sends only the messages that start with /WORD to the URL.
     #[arg(long = "command", value_name = "WORD", requires = "url")]
     word: Option<String>,
+    /// Send the messages as Slack's Events API does, to an app that uses the token of this bot (an id or a name).
+    #[arg(long, value_name = "BOT", requires = "url", conflicts_with = "word")]
+    slack_app: Option<String>,
+    /// Send only these events to the Slack app. The default is both.
+    #[arg(long, value_name = "EVENT", requires = "slack_app", value_delimiter = ',')]
+    #[arg(value_parser = ["message", "app_mention"])]
+    slack_events: Vec<String>,
+    #[command(flatten)]
+    secret: SecretArgs,
     /// Let the webhook's messages notify users through mentions.
     #[arg(long)]
     allow_mentions: bool,
@@ -94,6 +110,27 @@ struct WhichHook {
     room: String,
     /// The webhook's id or name, or a slash command such as /deploy.
     hook: String,
+}
+
+#[derive(Debug, Args)]
+struct SecretArgs {
+    /// Use the signing secret in this file instead of a new one, for a receiver that has several webhooks.
+    #[arg(long, value_name = "FILE")]
+    secret_file: Option<PathBuf>,
+}
+
+impl SecretArgs {
+    fn read_or_generate(&self, kind: HookKind) -> Result<HookSecret> {
+        let Some(file) = &self.secret_file else { return Ok(HookSecret::generate()) };
+        if kind == HookKind::Incoming {
+            return Err(Failure::usage("an incoming webhook has no signing secret; omit --secret-file").into());
+        }
+        let text =
+            std::fs::read_to_string(file).with_context(|| format!("cannot read {} (--secret-file)", file.display()))?;
+        let advice =
+            "--secret-file must contain a signing secret that `hansard hook` has printed, which starts with whsec_";
+        HookSecret::from_signing_secret(text.trim()).ok_or_else(|| Failure::usage(advice).into())
+    }
 }
 
 #[derive(Debug, Args)]
@@ -139,10 +176,10 @@ pub(crate) async fn run(args: &HookArgs) -> Result<()> {
     match &args.command {
         HookCommand::Create(new) => create(&client, output, new).await,
         HookCommand::List { room } => list(&client, output, room).await,
-        HookCommand::Rotate { which, web } => {
+        HookCommand::Rotate { which, secret, web } => {
             let hook = which.find(&client).await?;
             warn_if_orphaned(&hook);
-            let (origin, secret) = (web.origin(hook.kind())?, HookSecret::generate());
+            let (origin, secret) = (web.origin(hook.kind())?, secret.read_or_generate(hook.kind())?);
             client.rotate_hook(&hook, &secret).await.map_err(|error| match error.reason() {
                 Some("NOT_ALLOWED") if hook.kind() == HookKind::Incoming => {
                     anyhow::Error::new(error).context(CreatorOnly)
@@ -152,8 +189,8 @@ pub(crate) async fn run(args: &HookArgs) -> Result<()> {
             show_secret(output, &hook, &secret, origin)
         }
         // An adoption is two requests, which cannot share an id.
-        HookCommand::Adopt { which, url, web } => {
-            adopt(&session, output, which.find(&client).await?, url.clone(), web).await
+        HookCommand::Adopt { which, url, secret, web } => {
+            adopt(&session, output, which.find(&client).await?, url.clone(), secret, web).await
         }
         HookCommand::Resume { which, skip } => {
             let hook = which.find(&client).await?;
@@ -176,13 +213,17 @@ async fn create(client: &Client, output: Output, args: &CreateArgs) -> Result<()
         (Some(_), None) => HookKind::Outgoing,
         (Some(_), Some(_)) => HookKind::Command,
     };
-    let (origin, secret) = (args.web.origin(kind)?, HookSecret::generate());
+    let (origin, secret) = (args.web.origin(kind)?, args.secret.read_or_generate(kind)?);
+    let mut url = args.url.clone().unwrap_or_default();
+    if let Some(bot) = &args.slack_app {
+        url = slack_app_url(&url, &bot_id(client, bot).await?, &args.slack_events);
+    }
     let word = args.word.as_deref().unwrap_or_default();
     let request = CreateHookRequest {
         room: room_id(client, &args.room).await?,
         kind: kind.into(),
         name: args.name.clone(),
-        url: args.url.clone().unwrap_or_default(),
+        url,
         command: word.strip_prefix('/').unwrap_or(word).to_owned(),
         allow_mentions: args.allow_mentions,
         ..CreateHookRequest::default()
@@ -199,7 +240,14 @@ fn warn_if_orphaned(hook: &Hook) {
     }
 }
 
-async fn adopt(client: &Client, output: Output, old: Hook, url: Option<String>, web: &WebUrlArgs) -> Result<()> {
+async fn adopt(
+    client: &Client,
+    output: Output,
+    old: Hook,
+    url: Option<String>,
+    secret: &SecretArgs,
+    web: &WebUrlArgs,
+) -> Result<()> {
     if !old.orphaned {
         return Err(Failure::usage("only a room owner can adopt a webhook, and only after its creator has left").into());
     }
@@ -210,7 +258,7 @@ async fn adopt(client: &Client, output: Output, old: Hook, url: Option<String>, 
         );
         return Err(Failure::usage(text).into());
     }
-    let (origin, secret) = (web.origin(old.kind())?, HookSecret::generate());
+    let (origin, secret) = (web.origin(old.kind())?, secret.read_or_generate(old.kind())?);
     let Hook { id, room, kind, name, command, allow_mentions, .. } = old;
     let request = CreateHookRequest {
         room: room.clone(),

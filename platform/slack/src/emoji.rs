@@ -9,7 +9,7 @@ use serde_json::Value;
 use crate::json;
 
 /// The web client's emoji, in groups. Each is a list of the emoji, its name, and keywords that include `:short_code`.
-const TABLE: &str = include_str!("../../../web/src/emoji/en.json");
+pub(crate) const TABLE: &str = include_str!("../../../web/src/emoji/en.json");
 const SKIN_TONES: [(&str, &str); 5] = [
     ("skin-tone-2", "\u{1f3fb}"),
     ("skin-tone-3", "\u{1f3fc}"),

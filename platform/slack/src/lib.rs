@@ -19,6 +19,7 @@ mod json;
 mod markdown;
 mod marks;
 mod mrkdwn;
+pub mod outgoing;
 mod rich_text;
 
 use serde_json::Value;
@@ -115,6 +116,12 @@ impl Arguments {
     /// Returns a field, unless it is blank or is not a string, number or boolean.
     pub fn get(&self, name: &str) -> Option<String> {
         field(&self.0, name)
+    }
+
+    /// Returns a field that is a list, which a form carries as JSON in a string.
+    pub fn list(&self, name: &str) -> Value {
+        let value = &self.0[name];
+        value.as_str().map_or_else(|| value.clone(), |text| arguments(text.as_bytes()).0)
     }
 }
 

@@ -11,9 +11,10 @@ use hansard_runtime::{Drain, Moment};
 use crate::Seams;
 use crate::config::WebhooksConfig;
 use crate::counters::Counters;
-use crate::network::{Destination, Post};
-use crate::payload::Payload;
+use crate::network::{Destination, Post, Reply};
+use crate::payload::{Payload, Request};
 use crate::responses::response_url;
+use crate::slack_app::{Names, SlackApp, is_unhandled};
 
 /// How long a receiver has for one request, including the connection.
 const REQUEST_TIMEOUT: Duration = Duration::from_secs(10);
@@ -58,8 +59,16 @@ pub(crate) struct Outcome {
 }
 
 impl Sender {
-    /// `claimed` is the time just before the claim was requested.
-    pub(crate) async fn deliver(&self, hook: &str, claim: &HookClaim, claimed: Moment, drain: &Drain) -> Outcome {
+    /// `claimed` is the time just before the claim was requested. Only a Slack app needs `names`.
+    pub(crate) async fn deliver(
+        &self,
+        hook: &str,
+        claim: &HookClaim,
+        names: &Names,
+        claimed: Moment,
+        drain: &Drain,
+    ) -> Outcome {
+        let app = SlackApp::of(hook, claim);
         for (index, delivery) in claim.deliveries.iter().enumerate() {
             let Some(event) = &delivery.event else { continue };
             let delivered_seq = event.seq.saturating_sub(1);
@@ -67,9 +76,14 @@ impl Sender {
             if drain.started() || is_stale || self.lease_left(claim, claimed) < REQUEST_TIMEOUT + MIN_ANSWER_TIME {
                 return Outcome { delivered_seq, failure: None };
             }
-            if let Err(failure) = self.deliver_event(hook, claim, claimed, delivery, event).await {
+            let failures = if index == 0 { claim.failures } else { 0 };
+            let result = match &app {
+                Some(app) => self.deliver_to_app(claim, app.requests(event, names), failures).await,
+                None => self.deliver_event(hook, claim, claimed, delivery, event).await,
+            };
+            if let Err(failure) = result {
                 self.counters.count_failure(failure.code);
-                let retry_after = self.backoff(claim, if index == 0 { claim.failures } else { 0 }, failure.retry_after);
+                let retry_after = self.backoff(claim, failures, failure.retry_after);
                 let (room, seq, cause, status) = (&event.room, event.seq, failure.code, failure.status);
                 tracing::warn!(hook, room, seq, ?cause, status, "webhook delivery failed");
                 return Outcome { delivered_seq, failure: Some(Failure { retry_after, ..failure }) };
@@ -91,29 +105,47 @@ impl Sender {
         delivery: &HookDelivery,
         event: &Event,
     ) -> Result<(), Failure> {
+        let response_url = response_url(&self.config.public_url, &delivery.response_token);
+        let payload = Payload { hook, claim, event, sender_name: &delivery.sender_name, response_url: &response_url };
+        let reply = self.seams.http.post(self.post(claim, payload.request(), REQUEST_TIMEOUT)?).await?;
+        check_status(&reply)?;
+        let time_left = self.lease_left(claim, claimed);
+        Ok(self.forward_answer(hook, claim.kind(), delivery, reply.body, time_left).await?)
+    }
+
+    /// Sends the requests for one event, which share its time. As in Slack, a response's body is not an answer.
+    async fn deliver_to_app(
+        &self,
+        claim: &HookClaim,
+        requests: Vec<(String, String)>,
+        retries: u32,
+    ) -> Result<(), Failure> {
+        let timeout = REQUEST_TIMEOUT / u32::try_from(requests.len().max(1)).unwrap_or(u32::MAX);
+        for request in requests {
+            let mut post = self.post(claim, Request::json(request), timeout)?;
+            if retries > 0 {
+                post.headers.push(("x-slack-retry-num", retries.to_string()));
+                post.headers.push(("x-slack-retry-reason", "unknown_error".to_owned()));
+            }
+            let reply = self.seams.http.post(post).await?;
+            if !is_unhandled(reply.status, reply.body.as_deref().unwrap_or_default()) {
+                check_status(&reply)?;
+            }
+        }
+        Ok(())
+    }
+
+    fn post(&self, claim: &HookClaim, request: Request, timeout: Duration) -> Result<Post, FailureCode> {
         // The URL is rebuilt from the parts that the policy check saw, so that no other parser can find another host.
         let url: HookUrl = claim.url.parse().map_err(|_| FailureCode::Connection)?;
         let scheme = if url.is_tls() { "https" } else { "http" };
-        let response_url = response_url(&self.config.public_url, &delivery.response_token);
-        let payload = Payload { hook, claim, event, sender_name: &delivery.sender_name, response_url: &response_url };
-        let (headers, body) = payload.signed(self.seams.clock.now_us() / 1_000_000);
-        let post = Post {
+        Ok(Post {
             destination: Destination::Receiver { networks: claim.networks.clone() },
             url: format!("{scheme}://{}{}", url.authority(), url.path_and_query()),
-            headers,
-            body: body.into(),
-            timeout: REQUEST_TIMEOUT,
-        };
-        let reply = self.seams.http.post(post).await?;
-        let code = match reply.status {
-            200..300 => {
-                let time_left = self.lease_left(claim, claimed);
-                return Ok(self.forward_answer(hook, claim.kind(), delivery, reply.body, time_left).await?);
-            }
-            300..400 => FailureCode::Redirect,
-            _ => FailureCode::HttpStatus,
-        };
-        Err(Failure { code, status: reply.status, retry_after: reply.retry_after.unwrap_or_default() })
+            headers: request.headers(&claim.signing_secret, self.seams.clock.now_us() / 1_000_000),
+            body: request.body.into(),
+            timeout,
+        })
     }
 
     /// Returns the delay before the next attempt. The jitter spreads the retries of webhooks that failed together.
@@ -123,6 +155,15 @@ impl Sender {
         let jitter = Duration::from_millis(self.seams.entropy.below(full.as_secs() * 500));
         full.saturating_sub(jitter).max(requested).min(MAX_BACKOFF)
     }
+}
+
+fn check_status(reply: &Reply) -> Result<(), Failure> {
+    let code = match reply.status {
+        200..300 => return Ok(()),
+        300..400 => FailureCode::Redirect,
+        _ => FailureCode::HttpStatus,
+    };
+    Err(Failure { code, status: reply.status, retry_after: reply.retry_after.unwrap_or_default() })
 }
 
 #[cfg(test)]

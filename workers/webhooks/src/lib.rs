@@ -8,6 +8,7 @@
 //! | `deliver` | sends the events of one claim, within its lease |
 //! | `responses` | posts the receivers' answers, and notices of undelivered commands, through a router |
 //! | `payload` | builds and signs a request |
+//! | `slack_app` | converts events for a Slack app |
 //! | `previews` | fetches the pages that messages link to, and checks each redirect |
 //! | `html` | finds the title, description and site name in a page |
 //! | `network` | the [`Http`] and [`Pages`] interfaces, and their implementation with `hansard-egress` |
@@ -23,6 +24,7 @@ mod network;
 mod payload;
 mod previews;
 mod responses;
+mod slack_app;
 mod slots;
 mod watch;
 
@@ -36,6 +38,7 @@ pub use config::{ConfigError, WebhooksConfig};
 pub use counters::Counters;
 pub use html::preview_of;
 pub use network::{Destination, Egress, Get, Http, Page, Pages, Post, Reply};
+pub use slack_app::slack_app_url;
 
 /// The worker's interfaces to the outside, which a simulation replaces.
 pub struct Seams {

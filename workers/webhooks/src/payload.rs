@@ -1,7 +1,7 @@
-//! Builds the body of a request to a receiver, and signs it as the Standard Webhooks specification describes.
+//! Builds the body of a request to a receiver, and signs it both as Standard Webhooks specifies and as Slack does.
 
 use chrono::{DateTime, SecondsFormat};
-use data_encoding::BASE64;
+use data_encoding::{BASE64, HEXLOWER};
 use hansard_domain::hook::command_arguments;
 use hansard_proto::cluster::v1::HookClaim;
 use hansard_proto::v1::{Event, HookKind};
@@ -10,8 +10,36 @@ use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
 use serde_json::json;
 use sha2::Sha256;
 
+use crate::slack_app::TEAM;
+
+const FORM_TYPE: &str = "application/x-www-form-urlencoded";
 /// The characters that are escaped in a form's values.
 const FORM: &AsciiSet = &NON_ALPHANUMERIC.remove(b'-').remove(b'.').remove(b'_');
+
+/// A request before it is signed.
+pub(crate) struct Request {
+    id: String,
+    content_type: &'static str,
+    pub(crate) body: String,
+}
+
+impl Request {
+    pub(crate) fn json((id, body): (String, String)) -> Self {
+        Self { id, content_type: "application/json", body }
+    }
+
+    /// Returns the headers for an attempt at the Unix time `now_s`.
+    pub(crate) fn headers(&self, secret: &[u8], now_s: i64) -> Vec<(&'static str, String)> {
+        vec![
+            ("content-type", self.content_type.to_owned()),
+            ("webhook-id", self.id.clone()),
+            ("webhook-timestamp", now_s.to_string()),
+            ("webhook-signature", signature(secret, &self.id, now_s, &self.body)),
+            ("x-slack-request-timestamp", now_s.to_string()),
+            ("x-slack-signature", slack_signature(secret, now_s, &self.body)),
+        ]
+    }
+}
 
 /// One event for one webhook.
 pub(crate) struct Payload<'a> {
@@ -24,19 +52,12 @@ pub(crate) struct Payload<'a> {
 }
 
 impl Payload<'_> {
-    /// Returns the headers and the body of a request that is sent at the Unix time `now_s`.
-    pub(crate) fn signed(&self, now_s: i64) -> (Vec<(&'static str, String)>, String) {
-        let (content_type, body) = match self.claim.kind() {
-            HookKind::Command => ("application/x-www-form-urlencoded", self.form()),
-            _ => ("application/json", self.json()),
-        };
-        let headers = vec![
-            ("content-type", content_type.to_owned()),
-            ("webhook-id", self.id()),
-            ("webhook-timestamp", now_s.to_string()),
-            ("webhook-signature", signature(&self.claim.signing_secret, &self.id(), now_s, &body)),
-        ];
-        (headers, body)
+    /// Returns the request in Hansard's own format, which for a command is Slack's.
+    pub(crate) fn request(&self) -> Request {
+        match self.claim.kind() {
+            HookKind::Command => Request { id: self.id(), content_type: FORM_TYPE, body: self.form() },
+            _ => Request::json((self.id(), self.json())),
+        }
     }
 
     /// The same for every attempt. It has no dot, because dots separate the signed parts.
@@ -77,7 +98,7 @@ impl Payload<'_> {
         let (event, claim) = (self.event, self.claim);
         let (command, id, time) = (format!("/{}", claim.command), self.id(), self.time());
         let fields: [(&str, &str); 10] = [
-            ("team_id", "hansard"),
+            ("team_id", TEAM),
             ("channel_id", &event.room),
             ("channel_name", &claim.room_name),
             ("user_id", &event.sender),
@@ -93,9 +114,19 @@ impl Payload<'_> {
 }
 
 fn signature(secret: &[u8], id: &str, timestamp: i64, body: &str) -> String {
-    let mut mac = Hmac::<Sha256>::new_from_slice(secret).expect("HMAC accepts a key of any length");
-    mac.update(format!("{id}.{timestamp}.{body}").as_bytes());
-    format!("v1,{}", BASE64.encode(&mac.finalize().into_bytes()))
+    format!("v1,{}", BASE64.encode(&hmac(secret, &format!("{id}.{timestamp}.{body}"))))
+}
+
+/// Slack's libraries use the text of a secret as the key, so this key is the text that the user was given.
+fn slack_signature(secret: &[u8], timestamp: i64, body: &str) -> String {
+    let key = format!("whsec_{}", BASE64.encode(secret));
+    format!("v0={}", HEXLOWER.encode(&hmac(key.as_bytes(), &format!("v0:{timestamp}:{body}"))))
+}
+
+fn hmac(key: &[u8], text: &str) -> Vec<u8> {
+    let mut mac = Hmac::<Sha256>::new_from_slice(key).expect("HMAC accepts a key of any length");
+    mac.update(text.as_bytes());
+    mac.finalize().into_bytes().to_vec()
 }
 
 #[cfg(test)]
@@ -105,7 +136,7 @@ mod tests {
     use super::*;
 
     fn body(claim: &HookClaim, event: &Event) -> String {
-        Payload { hook: "h", claim, event, sender_name: "Zoë", response_url: "https://a/b" }.signed(0).1
+        Payload { hook: "h", claim, event, sender_name: "Zoë", response_url: "https://a/b" }.request().body
     }
 
     // The expected value is from the Python package `standardwebhooks`.
@@ -113,6 +144,13 @@ mod tests {
     fn signature_matches_the_reference_library() {
         let expected = "v1,udvxjTY08zYy1vMAb7WKJExgbZ3r7vzrACQbfkNbYwE=";
         assert_eq!(signature(&[7; 32], "a-1", 1_700_000_000, r#"{"text":"é"}"#), expected);
+    }
+
+    // The expected value is from the Python package `slack_sdk`.
+    #[test]
+    fn slack_signature_matches_slacks_library() {
+        let expected = "v0=d1fa760ab020f7fcf687cdea741b42fc6f1a165a3ec55132fa9449851bc8800e";
+        assert_eq!(slack_signature(&[7; 32], 1_700_000_000, r#"{"text":"é"}"#), expected);
     }
 
     #[test]

@@ -6,16 +6,18 @@ use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use futures_util::stream::{self, StreamExt, TryStreamExt};
-use hansard_domain::limits::MAX_HOOK_DELIVERIES;
+use hansard_domain::limits::{MAX_HOOK_DELIVERIES, MAX_PAGE};
 use hansard_domain::meta::compliance::policy::Policy;
-use hansard_domain::{PersonId, ShardId};
-use hansard_proto::cluster::v1::{DueLinks, HookKey, HookNotice, SettleHookRequest};
+use hansard_domain::{PersonId, RoomId, ShardId};
+use hansard_proto::cluster::v1::{DueLinks, HookClaim, HookKey, HookNotice, ListAddresseesRequest, SettleHookRequest};
+use hansard_proto::convert::bytes;
 use hansard_record::{RecordError, SHARD_POLL_INTERVAL};
 use hansard_runtime::{Drain, Moment};
 use tokio::sync::Semaphore;
-use tokio::time::sleep;
+use tokio::time::{sleep, timeout};
 
 use crate::previews::Previewer;
+use crate::slack_app::{Names, SlackApp};
 use crate::{Webhooks, lock};
 
 /// How long a node may wait for a webhook to become due. It is below the timeout of a call.
@@ -24,6 +26,8 @@ const LONG_POLL: Duration = Duration::from_secs(8);
 const LIST_PAUSE: Duration = Duration::from_millis(250);
 /// The pause after a failed call to the nodes.
 const ERROR_PAUSE: Duration = Duration::from_secs(1);
+/// How long a claim waits for the names of mentioned users. An isolated office delivers without them.
+const NAMES_TIMEOUT: Duration = Duration::from_secs(2);
 /// The maximum number of notices that are being posted. Further ones are dropped.
 const MAX_NOTICES: usize = 256;
 
@@ -154,7 +158,12 @@ impl Webhooks {
         // Each claim has its own holder id, so that a delayed settlement cannot release a later lease.
         let (holder, claimed) = (self.sender.seams.entropy.id(), Moment::now(&*self.sender.seams.clock));
         let Some(claim) = self.record.claim_hook(shard, key, holder).await? else { return Ok(false) };
-        let outcome = self.sender.deliver(hook, &claim, claimed, drain).await;
+        let mut names = Names::new();
+        if SlackApp::of(hook, &claim).is_some() {
+            let found = timeout(NAMES_TIMEOUT, Box::pin(self.mentioned_names(shard, key, &claim))).await;
+            names = found.ok().flatten().unwrap_or_default();
+        }
+        let outcome = self.sender.deliver(hook, &claim, &names, claimed, drain).await;
         let mut request = SettleHookRequest {
             room: key.room.clone(),
             hook: key.hook.clone(),
@@ -169,6 +178,28 @@ impl Webhooks {
         }
         self.record.settle_hook(shard, request).await?;
         Ok(outcome.delivered_seq == claim.through_seq && claim.deliveries.len() >= MAX_HOOK_DELIVERIES)
+    }
+
+    /// Returns the names by which a claim's texts mention users, so that ids can replace them. Only the room's members
+    /// count: a sender could otherwise test guesses of the name of a user whom the policy hides.
+    async fn mentioned_names(&self, shard: ShardId, key: &HookKey, claim: &HookClaim) -> Option<Names> {
+        let events = claim.deliveries.iter().filter_map(|delivery| delivery.event.as_ref());
+        let ids: BTreeSet<PersonId> =
+            events.flat_map(|event| &event.mentions).filter_map(|id| id.parse().ok()).collect();
+        let (room, mut people) = (RoomId::from_slice(&key.room).ok()?, Vec::new());
+        for id in ids.into_iter().take(MAX_PAGE) {
+            let rooms = self.record.visible_rooms(shard, id, &[room], None).await.ok()?;
+            people.extend((!rooms.is_empty()).then(|| bytes(id)));
+        }
+        if people.is_empty() {
+            return None;
+        }
+        let found = self.record.addressees(ListAddresseesRequest { people, ..Default::default() }).await.ok()?;
+        found
+            .people
+            .into_iter()
+            .map(|user| Some((PersonId::from_slice(&user.person).ok()?.to_string(), user.name)))
+            .collect()
     }
 }
 

@@ -53,7 +53,7 @@ const LAYERS: [(&str, &[&str]); 45] = [
     ("record", &["domain", "proto", "runtime"]),
     ("digest", &["domain", "proto", "record", "runtime"]),
     ("push", &["domain", "egress", "proto", "record", "runtime"]),
-    ("webhooks", &["domain", "egress", "proto", "record", "runtime"]),
+    ("webhooks", &["domain", "egress", "proto", "record", "runtime", "slack"]),
     ("scan", &["antivirus", "domain", "files", "record", "runtime"]),
     ("search", &["domain", "os", "proto", "record", "runtime"]),
     ("loadtest", &["client", "domain", "proto", "text"]),

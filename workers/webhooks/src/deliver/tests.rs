@@ -81,7 +81,7 @@ async fn deliver(kind: HookKind, claim_s: u64, script: Script) -> (Outcome, Vec<
     let ((sender, http), (_trigger, drain)) = (sender(script), drain());
     let claimed = Moment::now(&*sender.seams.clock);
     sleep(Duration::from_secs(claim_s)).await;
-    let outcome = sender.deliver("h", &claim(kind), claimed, &drain).await;
+    let outcome = sender.deliver("h", &claim(kind), &Names::new(), claimed, &drain).await;
     assert!(claimed.elapsed(&*sender.seams.clock) < LEASE, "a request outlived the lease");
     let ids = http.posts.lock().unwrap().iter().map(|post| id(post).to_owned()).collect();
     (outcome, ids)
@@ -153,8 +153,25 @@ async fn drain_completes_the_request_in_flight_and_starts_no_other() {
         sleep(Duration::from_secs(1)).await;
         trigger.start();
     };
-    let (outcome, ()) = tokio::join!(sender.deliver("h", &claim, claimed, &drain), stop);
+    let names = Names::new();
+    let (outcome, ()) = tokio::join!(sender.deliver("h", &claim, &names, claimed, &drain), stop);
     assert_eq!(cause(&outcome), (19, None));
+}
+
+#[tokio::test(start_paused = true)]
+async fn slack_app_sees_retries_and_may_have_no_listener() {
+    let script: Script = |post| match id(post) {
+        "h-10-message" => (0, 200, r#"{"text":"not an answer"}"#),
+        "h-20-message" => (0, 404, r#"{"error": "unhandled request"}"#),
+        _ => (0, 404, "a wrong path"),
+    };
+    let ((sender, http), (_trigger, drain)) = (sender(script), drain());
+    let url = "https://receiver.test/?hansard_slack_app=".to_owned();
+    let claim = HookClaim { url, failures: 2, ..claim(HookKind::Outgoing) };
+    let outcome = sender.deliver("h", &claim, &Names::new(), Moment::now(&*sender.seams.clock), &drain).await;
+    assert_eq!(cause(&outcome), (29, Some((FailureCode::HttpStatus, 404))));
+    let is_retry = |post: &Post| post.headers.contains(&("x-slack-retry-num", "2".to_owned()));
+    assert_eq!(http.posts.lock().unwrap().iter().map(is_retry).collect::<Vec<_>>(), [true, false, false]);
 }
 
 #[tokio::test]
