@@ -5,11 +5,14 @@
 //! |---|---|
 //! | `POST /v1/files` | Creates an upload and returns its URL |
 //! | `HEAD`, `PATCH`, `DELETE /v1/files/UPLOAD` | Returns the upload's offset, appends to it, or cancels it |
+//! | `POST /v1/files/UPLOAD/USER/SIGNATURE` | Stores the content of an upload that the Slack API created |
 //! | `GET /v1/files/ROOM/SEQ/N` | Downloads a message's Nth file, or its thumbnail with `?preview` |
 
 mod attachments;
 mod downloads;
+mod posted_file;
 mod range;
+mod signed;
 pub(crate) mod upload_id;
 mod uploads;
 
@@ -43,6 +46,7 @@ use tonic::Code;
 
 pub(crate) use self::attachments::{attach, claim_uploads, release_if_refused, text_or_placeholder};
 pub(crate) use self::downloads::copy_in_scope;
+pub(crate) use self::signed::begin_signed;
 use crate::edge::Edge;
 use crate::file_store::Store;
 use crate::notice;
@@ -74,6 +78,9 @@ async fn handle(State(edge): State<Arc<Edge>>, request: Request<Body>) -> Respon
     let (head, body) = request.into_parts();
     let mut reply = if head.method == http::Method::OPTIONS {
         uploads::options(edge.store.as_ref().map(|store| store.max_bytes))
+    } else if let Some(segments) = signed::segments(&head) {
+        let stored = Box::pin(signed::store(&edge, &head, segments, body)).await;
+        stored.unwrap_or_else(|fault| response::refused(&fault.into_status()))
     } else {
         match admit(&edge, &head).await {
             Ok(who) => match edge.refusals().dispatch(&who, Box::pin(dispatch(&edge, &who, &head, body))).await {
@@ -98,12 +105,16 @@ async fn admit(edge: &Edge, head: &Parts) -> Result<Principal, Status> {
         Some(who) => who,
         None => edge.admission.admit(&head.headers, head.extensions.get(), false).await?.0,
     };
+    authorize(edge, &who).await?;
+    Ok(who)
+}
+
+async fn authorize(edge: &Edge, who: &Principal) -> Result<(), Status> {
     if !who.scopes.chat {
         let text = "this token cannot access files: create one with the scope \"chat\"";
         return Err(status::new(Code::PermissionDenied, reason::SCOPE_MISSING, text));
     }
-    notice::check(edge.directory(), &edge.upstream, &who).await?;
-    Ok(who)
+    notice::check(edge.directory(), &edge.upstream, who).await
 }
 
 async fn dispatch(edge: &Arc<Edge>, who: &Principal, head: &Parts, body: Body) -> Result<Response, Fault> {
@@ -122,8 +133,11 @@ async fn dispatch(edge: &Arc<Edge>, who: &Principal, head: &Parts, body: Body) -
             _ => Ok(method_not_allowed(&path)),
         }
     };
-    let silent = || refuse::unavailable(reason::STORE_FAILED, "the file store is not responding: try again later");
-    timeout(STORE_TIMEOUT, done).await.unwrap_or_else(|_| Err(Fault::Router(silent())))
+    timeout(STORE_TIMEOUT, done).await.unwrap_or_else(|_| Err(silent_store()))
+}
+
+fn silent_store() -> Fault {
+    Fault::Router(refuse::unavailable(reason::STORE_FAILED, "the file store is not responding: try again later"))
 }
 
 /// Builds the 405 response for the path segments after [`PATH`].

@@ -9,6 +9,7 @@ use axum::response::{IntoResponse, Response};
 use chrono::DateTime;
 use data_encoding::BASE64;
 use futures_util::StreamExt;
+use hansard_domain::RoomId;
 use hansard_domain::limits::MAX_FILE_NAME_BYTES;
 use hansard_files::{Abandoned, FilesError, Upload, UploadMetadata};
 use hansard_proto::{fields, status};
@@ -30,7 +31,7 @@ use crate::file_store::{SLOT_TIMEOUT, Store, confinement};
 /// An upload's lifetime in seconds. After that, it can no longer be attached to a message, and is soon deleted.
 pub(super) const LIFETIME_S: i64 = 24 * 3_600;
 /// How long an upload may go without receiving any bytes.
-const IDLE_TIMEOUT: Duration = Duration::from_secs(30);
+pub(super) const IDLE_TIMEOUT: Duration = Duration::from_secs(30);
 
 /// The maximum number of bytes that are read and discarded from a refused request's body.
 const MAX_DISCARDED_BYTES: usize = 8 << 20;
@@ -53,22 +54,39 @@ pub(super) fn options(max_bytes: Option<u64>) -> Response {
 pub(super) async fn begin(edge: &Edge, store: &Store, who: &Principal, head: &Parts) -> Result<Response, Fault> {
     check_version(head)?;
     let bytes = number(head, &LENGTH)?;
-    if bytes > store.max_bytes {
-        let limit = usize::try_from(store.max_bytes).unwrap_or(usize::MAX);
-        return Err(too_long(reason::FILE_TOO_LARGE, "upload-length", bytes as usize, limit, "bytes"));
-    }
-    let begun_s = edge.clock().now_us().div_euclid(1_000_000);
     let metadata = head.headers.get(&METADATA).and_then(|value| value.to_str().ok()).unwrap_or_default();
-    let about = UploadMetadata { name: name(metadata), bytes, uploader: *who.person.as_bytes(), started_s: begun_s };
     let room = value(metadata, &["room"]).map(|room| fields::room(&room)).transpose()?;
+    let about = describe(edge, who, name(metadata), bytes);
+    let id = create(edge, store, who, &about, room).await?;
+    let headers = [(LOCATION, format!("{PATH}/{id}")), (EXPIRES, expires(&about))];
+    Ok((StatusCode::CREATED, headers).into_response())
+}
+
+/// Returns the metadata of an upload that starts now.
+pub(super) fn describe(edge: &Edge, who: &Principal, name: String, bytes: u64) -> UploadMetadata {
+    let started_s = edge.clock().now_us().div_euclid(1_000_000);
+    UploadMetadata { name, bytes, uploader: *who.person.as_bytes(), started_s }
+}
+
+/// Creates an empty upload in the store of `room`, or else in the default store.
+pub(super) async fn create(
+    edge: &Edge,
+    store: &Store,
+    who: &Principal,
+    about: &UploadMetadata,
+    room: Option<RoomId>,
+) -> Result<UploadId, Fault> {
+    if about.bytes > store.max_bytes {
+        let limit = usize::try_from(store.max_bytes).unwrap_or(usize::MAX);
+        return Err(too_long(reason::FILE_TOO_LARGE, "upload-length", about.bytes as usize, limit, "bytes"));
+    }
     let confined = room.map_or(Ok(Vec::new()), |room| confinement(edge.directory(), room))?;
     let files = store.files(&confined)?;
     let id = UploadId::generate(edge, room.filter(|_| !confined.is_empty()));
     let turn = store.creation_locks.wait(who.person, Instant::now() + SLOT_TIMEOUT).await;
     let _turn = turn.ok_or_else(|| Fault::Router(refuse::overloaded("upload requests", 1)))?;
-    files.begin(&id.resolve(edge).await?, &about).await.map_err(fault)?;
-    let headers = [(LOCATION, format!("{PATH}/{id}")), (EXPIRES, expires(&about))];
-    Ok((StatusCode::CREATED, headers).into_response())
+    files.begin(&id.resolve(edge).await?, about).await.map_err(fault)?;
+    Ok(id)
 }
 
 pub(super) async fn progress(edge: &Edge, who: &Principal, upload: &str) -> Result<Response, Fault> {
@@ -207,7 +225,11 @@ fn value(metadata: &str, keys: &[&str]) -> Option<String> {
 
 /// Extracts the file name from tus metadata.
 fn name(metadata: &str) -> String {
-    let named = value(metadata, &["filename", "name"]).unwrap_or_default();
+    safe_name(&value(metadata, &["filename", "name"]).unwrap_or_default())
+}
+
+/// Returns a file name that is safe to display.
+pub(super) fn safe_name(named: &str) -> String {
     // Some clients send a full path.
     let last = named.rsplit(['/', '\\']).next().unwrap_or_default();
     let is_bidi_control = |character: &char| BIDI_CONTROLS.iter().any(|marks| marks.contains(character));

@@ -1,5 +1,12 @@
-//! `/api/METHOD`: the part of Slack's Web API that monitoring tools use instead of a webhook. It takes an ordinary
-//! token, and never a cookie.
+//! `/api/METHOD`: the part of Slack's Web API that notifiers and simple bots use. It takes an ordinary token, and
+//! never a cookie. Each method makes Hansard's own calls as the caller, so it has no access rules of its own.
+
+mod arguments;
+mod conversations;
+mod history;
+mod messages;
+mod uploads;
+mod users;
 
 use std::sync::Arc;
 
@@ -10,6 +17,7 @@ use axum::Extension;
 use axum::body::Body;
 use axum::extract::State;
 use axum::response::Response;
+use futures_util::future::BoxFuture;
 use hansard_domain::{Refusal, RequestId, RoomId};
 use hansard_proto::rpc::Status;
 use hansard_proto::{status, v1};
@@ -24,6 +32,7 @@ use tokio::time::{Instant, timeout_at};
 use tonic::Code;
 use tracing::Instrument;
 
+use self::arguments::Call;
 use super::hooks::{delivery_id, read_body};
 use super::slack_channels::find_room;
 use super::slack_errors;
@@ -39,13 +48,43 @@ enum Method {
     Update,
     GetPermalink,
     AuthTest,
+    Delete,
+    AddReaction,
+    RemoveReaction,
+    UserInfo,
+    LookupByEmail,
+    ListUsers,
+    Open,
+    ListRooms,
+    RoomInfo,
+    Join,
+    Members,
+    History,
+    Replies,
+    BeginUpload,
+    CompleteUpload,
 }
 
-const METHODS: [(&str, Method); 4] = [
+const METHODS: [(&str, Method); 19] = [
     ("chat.postMessage", Method::PostMessage),
     ("chat.update", Method::Update),
     ("chat.getPermalink", Method::GetPermalink),
     ("auth.test", Method::AuthTest),
+    ("chat.delete", Method::Delete),
+    ("reactions.add", Method::AddReaction),
+    ("reactions.remove", Method::RemoveReaction),
+    ("users.info", Method::UserInfo),
+    ("users.lookupByEmail", Method::LookupByEmail),
+    ("users.list", Method::ListUsers),
+    ("conversations.open", Method::Open),
+    ("conversations.list", Method::ListRooms),
+    ("conversations.info", Method::RoomInfo),
+    ("conversations.join", Method::Join),
+    ("conversations.members", Method::Members),
+    ("conversations.history", Method::History),
+    ("conversations.replies", Method::Replies),
+    ("files.getUploadURLExternal", Method::BeginUpload),
+    ("files.completeUploadExternal", Method::CompleteUpload),
 ];
 
 pub(super) async fn handle(
@@ -69,15 +108,25 @@ pub(super) async fn handle(
 }
 
 fn refused(method: Option<Method>, why: &Status) -> (&'static str, Response) {
-    let (code, mut word) = slack_errors::of_api(why);
-    if method == Some(Method::Update) && status::refusal_of(why) == Some(Refusal::NotAllowed) {
-        word = "cant_update_message";
-    }
+    let (code, word) = slack_errors::of_api(why);
+    let word = method.filter(|_| code.is_success()).and_then(|method| own_word(method, why)).unwrap_or(word);
     let detail = slack_errors::detail(why);
     let value = json!({ "ok": false, "error": word, "response_metadata": { "messages": [detail] } });
     let mut response = response::json(code, value.to_string());
     slack_errors::add_retry_after(response.headers_mut(), code, why);
     (word, response)
+}
+
+/// Returns the error word if Slack has one that is particular to a method.
+fn own_word(method: Method, why: &Status) -> Option<&'static str> {
+    Some(match (method, status::refusal_of(why)?) {
+        (Method::Update, Refusal::NotAllowed) => "cant_update_message",
+        (Method::Delete, Refusal::NotAllowed) => "cant_delete_message",
+        (Method::Replies, Refusal::TargetUnknown) => "thread_not_found",
+        (Method::UserInfo | Method::Open, Refusal::PersonUnknown) => "user_not_found",
+        (Method::LookupByEmail, Refusal::PersonUnknown) => "users_not_found",
+        _ => return None,
+    })
 }
 
 async fn call(
@@ -108,12 +157,30 @@ async fn call(
         body = head.uri.query().unwrap_or_default().into();
     }
     let sender = Sender { edge, who: &who, deadline };
-    match method {
-        Method::PostMessage => post_message(&sender, &head.headers, &body).await,
-        Method::Update => update(&sender, &body).await,
-        Method::GetPermalink => permalink(&sender, &origin(edge, &head.headers, peer), &body).await,
-        Method::AuthTest => auth_test(&sender, &origin(edge, &head.headers, peer)).await,
-    }
+    let call =
+        Call { sender: &sender, arguments: hansard_slack::arguments(&body), origin: origin(edge, &head.headers, peer) };
+    let response: BoxFuture<'_, Result<Value, Status>> = match method {
+        Method::PostMessage => Box::pin(post_message(&sender, &head.headers, &body)),
+        Method::Update => Box::pin(update(&sender, &body)),
+        Method::GetPermalink => Box::pin(permalink(&call)),
+        Method::AuthTest => Box::pin(auth_test(&sender, &call.origin)),
+        Method::Delete => Box::pin(messages::delete(&call)),
+        Method::AddReaction => Box::pin(messages::react(&call, false)),
+        Method::RemoveReaction => Box::pin(messages::react(&call, true)),
+        Method::UserInfo => Box::pin(users::info(&call)),
+        Method::LookupByEmail => Box::pin(users::lookup_by_email(&call)),
+        Method::ListUsers => Box::pin(users::list(&call)),
+        Method::Open => Box::pin(conversations::open(&call)),
+        Method::ListRooms => Box::pin(conversations::list(&call)),
+        Method::RoomInfo => Box::pin(conversations::info(&call)),
+        Method::Join => Box::pin(conversations::join(&call)),
+        Method::Members => Box::pin(conversations::members(&call)),
+        Method::History => Box::pin(history::history(&call)),
+        Method::Replies => Box::pin(history::replies(&call)),
+        Method::BeginUpload => Box::pin(uploads::begin(&call)),
+        Method::CompleteUpload => Box::pin(uploads::complete(&call)),
+    };
+    response.await
 }
 
 /// Turns the `token` argument, if there is one, into an `Authorization` header.
@@ -193,11 +260,9 @@ async fn read_event(sender: &Sender<'_>, room: RoomId, seq: u64) -> Result<Optio
     Ok(sender.call(&read).await?.events.into_iter().find(|event| event.seq == seq))
 }
 
-async fn permalink(sender: &Sender<'_>, origin: &str, body: &[u8]) -> Result<Value, Status> {
-    let [channel, ts] = {
-        let arguments = hansard_slack::arguments(body);
-        ["channel", "message_ts"].map(|name| arguments.get(name))
-    };
+async fn permalink(call: &Call<'_>) -> Result<Value, Status> {
+    let Call { sender, arguments, origin } = call;
+    let [channel, ts] = ["channel", "message_ts"].map(|name| arguments.get(name));
     let room = find_room(sender, channel.as_deref()).await?.to_string();
     let root_seq = message_seq(sender, "message_ts", ts.as_deref())?;
     sender.call(&v1::ListThreadRequest { room: room.clone(), root_seq, page_size: 1, ..Default::default() }).await?;
@@ -234,7 +299,7 @@ async fn read_message(sender: &Sender<'_>, body: &[u8]) -> Result<(RoomId, Messa
 
 fn message_seq(sender: &Sender<'_>, name: &str, ts: Option<&str>) -> Result<u64, Status> {
     ts.and_then(seq_of).ok_or_else(|| {
-        let text = format!("`{name}` must be the `ts` that chat.postMessage returned");
+        let text = format!("`{name}` must be a message's `ts`, such as the one that chat.postMessage returned");
         sender.refuse(status::new(Code::NotFound, Refusal::TargetUnknown.reason(), text))
     })
 }

@@ -178,7 +178,7 @@ fn slack_api_posts_updates_and_links_with_a_bots_token() {
         ("chat.postMessage", json!({"channel": room}), "no_text"),
         ("chat.postMessage", json!({"channel": room, "token": token, "unknown": "field"}), "no_text"),
         ("chat.update", json!({"channel": room, "ts": "999.000000", "text": "x"}), "message_not_found"),
-        ("reactions.add", json!({}), "unknown_method"),
+        ("views.open", json!({}), "unknown_method"),
     ] {
         let refused = call(method, body);
         assert_eq!((&refused["ok"], &refused["error"]), (&json!(false), &json!(error)), "{refused}");

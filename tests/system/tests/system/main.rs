@@ -79,6 +79,7 @@ mod room_sync;
 mod rooms;
 mod search;
 mod sign_in;
+mod slack_api;
 mod spam_throttle;
 mod terminal;
 mod threads;
