@@ -20,7 +20,8 @@ SEAWEEDFS=4.48
 SCIM='scim2-cli==0.6.0 scim2-tester==0.6.5 scim-sanity==0.7.4'
 # Hypothesis is pinned, so that a seed always generates the same requests.
 OPENAPI='schemathesis==4.32.5 hypothesis==6.179.0 openapi-spec-validator==0.9.0'
-SENDERS='slack_sdk==3.53.0 apprise==2.4.0 standardwebhooks==1.4.2'
+SENDERS='slack_sdk==3.53.0 slack_bolt==1.31.2 apprise==2.4.0 standardwebhooks==1.4.2'
+BOLT='@slack/bolt@5.2.0 @slack/web-api@8.8.0'
 RUFF=0.17.8
 MYPY=2.5.0
 CARGO_DENY=0.19.0
@@ -49,6 +50,7 @@ folder_of() {
     scim) echo "$tools/scim-$(echo "$SCIM" | tr -dc '0-9.=' | tr -s = -)" ;;
     openapi) echo "$tools/openapi$(echo "$OPENAPI" | tr -dc '0-9.=' | tr -s = -)" ;;
     senders) echo "$tools/senders$(echo "$SENDERS" | tr -dc '0-9.=' | tr -s = -)" ;;
+    bolt) echo "$tools/bolt$(echo "$BOLT" | tr -dc '0-9.@' | tr -s @ -)" ;;
     python-lint) echo "$tools/python-lint-$RUFF-$MYPY" ;;
     cargo-deny) echo "$tools/cargo-deny-$CARGO_DENY" ;;
     mdbook) echo "$tools/mdbook-$MDBOOK" ;;
@@ -160,6 +162,8 @@ fetch() { # tool: downloads it into the current folder
     openapi) from_pypi $OPENAPI ;;
     # shellcheck disable=SC2086
     senders) from_pypi $SENDERS ;;
+    # shellcheck disable=SC2086
+    bolt) from_npm $BOLT ;;
     python-lint) from_pypi "ruff==$RUFF" "mypy==$MYPY" types-PyYAML==6.0.12.20261217 ;;
     cargo-deny) rust_tool cargo-deny "$CARGO_DENY" ;;
     mdbook) rust_tool mdbook "$MDBOOK" ;;
@@ -202,5 +206,5 @@ get() { # tool: prints its folder
     echo "$folder"
 }
 
-[ "$*" != all ] || set -- node buf oidc-provider manifests kubectl grafana seaweedfs scim openapi senders python-lint prometheus alertmanager slapd samba scanners proxies web
+[ "$*" != all ] || set -- node buf oidc-provider manifests kubectl grafana seaweedfs scim openapi senders bolt python-lint prometheus alertmanager slapd samba scanners proxies web
 for tool in "$@"; do get "$tool"; done

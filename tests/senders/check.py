@@ -17,6 +17,7 @@ from collections.abc import Callable
 import alertmanager
 import apprise
 import receiver
+import slack_apps
 import slack_sdk
 import slack_sdk.errors
 import standardwebhooks
@@ -143,9 +144,12 @@ def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("hansard", type=pathlib.Path, help="the program to test")
     parser.add_argument("alertmanager", type=pathlib.Path, help="the folder of `scripts/tools.sh alertmanager`")
+    parser.add_argument("node", type=pathlib.Path, help="the program Node.js, of version 20 or later")
+    parser.add_argument("bolt", type=pathlib.Path, help="the folder of `scripts/tools.sh bolt`")
     parser.add_argument("-k", default="", metavar="TEXT", help="run the checks whose names contain TEXT")
     args = parser.parse_args()
     alerts = alertmanager_posts_firing_and_resolved_once
+    javascript = slack_apps.bolt_for_javascript_answers_a_command_and_a_mention
     checks: list[Callable[[Room], None]] = [
         quick_start_posts_an_alert,
         curl_posts_in_three_spellings,
@@ -153,8 +157,13 @@ def main() -> None:
         functools.update_wrapper(functools.partial(alerts, args.alertmanager), alerts),
         slack_webhook_client_posts_blocks,
         slack_web_client_posts_and_updates,
+        slack_apps.slack_web_client_finds_users_and_rooms,
+        slack_apps.slack_web_client_reads_reacts_and_deletes,
+        slack_apps.slack_web_client_uploads_files,
         apprise_posts_as_to_mattermost,
         standard_webhooks_library_verifies_deliveries,
+        slack_apps.bolt_for_python_answers_a_command_and_a_mention,
+        functools.update_wrapper(functools.partial(javascript, args.node, args.bolt), javascript),
     ]
     if not (checks := [check for check in checks if args.k in check.__name__]):
         parser.error("no check matches -k")

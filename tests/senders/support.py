@@ -30,7 +30,7 @@ def recipe(heading: str, language: str) -> str:
 
 
 class Cluster(Dev):
-    options = ("--nodes=1", "--routers=1", "--shards=1", "--no-search", "--no-files", "--no-push")
+    options = ("--nodes=1", "--routers=1", "--shards=1", "--no-search", "--no-push")
 
     @property
     def url(self) -> str:
