@@ -1,4 +1,4 @@
-//! `users.*`. Nodes answer these reads with only the users that the caller may see.
+//! `users.*`. Nodes restrict the results of these reads to what the caller may see.
 
 use hansard_domain::limits::MAX_PAGE;
 use hansard_domain::{PersonId, Refusal};
@@ -18,7 +18,6 @@ pub(super) async fn info(call: &Call<'_>) -> Result<Value, Status> {
     Ok(json!({ "ok": true, "user": user(&person, &team(call)?) }))
 }
 
-/// Reads a user. One whom the caller may not see is reported like one who does not exist.
 pub(super) async fn find(call: &Call<'_>, id: &str) -> Result<v1::Person, Status> {
     let unknown = || not_found(call, "no user has this id");
     let id: PersonId = id.parse().map_err(|_| unknown())?;

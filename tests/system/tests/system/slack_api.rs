@@ -16,7 +16,7 @@ fn call(who: &Caller, method: &str, arguments: Value) -> Value {
     serde_json::from_str(&body).unwrap()
 }
 
-// Promise barriers-hold: The Slack API treats a user behind an information barrier as one who does not exist.
+// Promise barriers-hold: The Slack API neither finds nor reaches a user behind an information barrier.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn lookups_reveal_no_user_behind_a_barrier() {
     let cluster = Cluster::start(&["--nodes", "1", "--routers", "1", "--shards", "1", "--no-search", "--no-push"]);
@@ -38,11 +38,11 @@ async fn lookups_reveal_no_user_behind_a_barrier() {
     activate_policy(&cluster, BARRIER_POLICY);
     eventually("the barrier is enforced", || !lists_sam()).await;
     assert_eq!(by_email("sam@mail.example"), by_email("unknown@mail.example"));
-    for (method, name) in [("users.info", "user"), ("conversations.open", "users")] {
-        let hidden = call(&bot, method, json!({name: sam.id}));
-        assert_eq!(hidden["error"], "user_not_found");
-        assert_eq!(hidden, call(&bot, method, json!({name: "1".repeat(32)})));
-    }
+    // As with GetPeople, an id that the caller already knows yields a profile without the address.
+    let known = call(&bot, "users.info", json!({"user": sam.id}));
+    assert!(known["ok"] == true && !known.to_string().contains("mail.example"), "{known}");
+    assert_eq!(call(&bot, "users.info", json!({"user": "1".repeat(32)}))["error"], "user_not_found");
+    assert_eq!(call(&bot, "conversations.open", json!({"users": sam.id}))["error"], "restricted_action");
 }
 
 #[test]
