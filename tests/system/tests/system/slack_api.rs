@@ -4,10 +4,14 @@ use serde_json::{Value, json};
 
 use crate::{
     caller::{Caller, text},
-    harness::{Browser, Cluster, eventually, post_json, shared},
+    harness::{Browser, Cluster, eventually, post_json},
     people::{http, scim_token},
     policy::{BARRIER_POLICY, activate_policy},
 };
+
+fn start(routers: &str) -> Cluster {
+    Cluster::start(&["--nodes", "1", "--routers", routers, "--shards", "1", "--no-search", "--no-push"])
+}
 
 fn call(who: &Caller, method: &str, arguments: Value) -> Value {
     let url = format!("{}/api/{method}", who.router.url.trim_end_matches('/'));
@@ -19,7 +23,7 @@ fn call(who: &Caller, method: &str, arguments: Value) -> Value {
 // Promise barriers-hold: The Slack API neither finds nor reaches a user behind an information barrier.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn lookups_reveal_no_user_behind_a_barrier() {
-    let cluster = Cluster::start(&["--nodes", "1", "--routers", "1", "--shards", "1", "--no-search", "--no-push"]);
+    let cluster = start("1");
     let directory = scim_token(&cluster);
     for (group, name) in [("Research", "rita"), ("Sales", "sam")] {
         let user = json!({"userName": name, "externalId": name, "emails": [{"value": format!("{name}@mail.example")}]});
@@ -47,7 +51,7 @@ async fn lookups_reveal_no_user_behind_a_barrier() {
 
 #[test]
 fn bot_reaches_only_its_rooms_and_deletes_only_its_messages() {
-    let cluster = shared();
+    let cluster = &start("1");
     let (owner, bot) = (Caller::new(cluster, "sabine"), Caller::bot(cluster, "sabine"));
     let (private, joined) = (owner.room("private", "PRIVATE", &[]), owner.room("joined", "PRIVATE", &[&bot]));
     let about = |room: &str, ts: &str| json!({"channel": room, "ts": ts, "timestamp": ts, "name": "eyes"});
@@ -64,7 +68,7 @@ fn bot_reaches_only_its_rooms_and_deletes_only_its_messages() {
 
 #[test]
 fn upload_needs_its_signed_url_and_works_across_routers() {
-    let cluster = shared();
+    let cluster = &start("2");
     let (owner, bot) = (Caller::new(cluster, "selma"), Caller::bot(cluster, "selma"));
     let room = owner.room("uploads", "PRIVATE", &[&bot]);
     let begun = call(&bot, "files.getUploadURLExternal", json!({"filename": "../notes.txt", "length": 5}));
