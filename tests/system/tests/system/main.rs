@@ -80,6 +80,7 @@ mod room_sync;
 mod rooms;
 mod search;
 mod sign_in;
+mod slack_api;
 mod spam_throttle;
 mod telemetry;
 mod terminal;
