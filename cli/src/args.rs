@@ -7,6 +7,7 @@ mod manual;
 
 use clap::{CommandFactory, FromArgMatches, Parser, Subcommand};
 use clap_complete::Shell;
+use hansard_kubernetes::KubernetesCommand;
 use hansard_loadtest::LoadCommand;
 
 use crate::audit::AuditCommand;
@@ -87,9 +88,14 @@ pub(crate) enum Command {
     /// Create, list and revoke access tokens.
     #[command(subcommand)]
     Token(TokenCommand),
-    /// Manage the keys for encryption at rest and for Web Push.
+    /// Manage certificates, and the keys for encryption at rest and for Web Push.
     #[command(subcommand)]
     Key(KeyCommand),
+    /// Run a Job of the Helm chart.
+    ///
+    /// The chart runs these commands in its own pods. Change the chart's values instead of running them yourself.
+    #[command(subcommand)]
+    Kubernetes(KubernetesCommand),
     #[command(flatten)]
     Client(ClientCommand),
     /// Manage cases, legal holds, retention and erasure, and verify the audit log.

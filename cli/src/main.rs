@@ -59,6 +59,7 @@ fn run(command: Command) -> Result<Exit> {
         Command::Worker(command) => runtime(worker::run(command)),
         Command::Token(command) => runtime(token::run(command)),
         Command::Key(command) => tools::key::run(command),
+        Command::Kubernetes(command) => runtime(async { hansard_kubernetes::run(command).await.map(|()| Exit::Ok) }),
         Command::Client(command) => runtime(client::run(command)),
         Command::Audit(command) => runtime(audit::run(command)),
         Command::Import(args) => runtime(import::run(*args)),

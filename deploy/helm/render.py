@@ -4,8 +4,8 @@
     deploy/helm/render.py KUBECTL           writes the files
     deploy/helm/render.py KUBECTL --check   fails if the files are out of date
 
-The chart's templates apply `hansard/values.yaml`. In all other respects, Helm and kustomize install the same
-objects.
+The chart's templates apply `hansard/values.yaml`. Apart from that and from the chart's Jobs, Helm and kustomize install
+the same objects.
 """
 
 from __future__ import annotations
@@ -43,6 +43,20 @@ FILE_COMPONENTS = ["files", "antivirus", "icap"]
 MONITORING = ["pod-monitor.yaml", "rules.yaml", "dashboards/hansard.json", "dashboards/hansard-nodes.json", "dashboards/hansard-offices.json"]
 # Values that are passed to Kubernetes unchanged, so the schema accepts any object.
 FREE_FORM = {"resources", "nodeSelector", "affinity", "annotations"}
+# The values that the chart of release 0.4.0 did not have, so that `helm upgrade --reuse-values` leaves them unset.
+ADDED_VALUES = ["host", "zones", "office", "rotation", "restore", "jobs", "loadTest"]
+# The schemas that do not follow from a default, by section and key.
+SCHEMAS = {
+    ("", "host"): {"type": "string", "pattern": "^([a-z0-9]([a-z0-9.-]*[a-z0-9])?)?$"},
+    ("", "zones"): {"type": "array", "items": {"type": "string", "minLength": 1}, "uniqueItems": True, "maxItems": 26},
+    ("office", "name"): {"type": "string", "pattern": "^([a-z0-9]([a-z0-9-]{0,30}[a-z0-9])?)?$"},
+    ("office", "seeds"): {"type": "object", "additionalProperties": {"type": "integer", "minimum": 0}},
+    ("routers", "maxReplicas"): {"type": ["integer", "null"]},
+    ("rotation", "ca"): {"type": "integer", "minimum": 0},
+    ("rotation", "clusterKey"): {"type": "integer", "minimum": 0},
+    ("jobs", "enabled"): {"type": ["boolean", "null"]},
+    ("loadTest", "workers"): {"type": "integer", "minimum": 1, "maximum": 1024},
+}
 SETTINGS = {"nodes": "node", "routers": "router", "digest": "digest", "push": "push", "webhooks": "webhooks"}
 # The same limit as in domain/src/base/part.rs.
 MAX_PARTS = 64
@@ -91,6 +105,8 @@ def schema(values: Json, parent: str = "") -> Json:
     for key, value in values.items():
         if key == "settings":
             properties[key] = settings_schema(SETTINGS[parent])
+        elif (parent, key) in SCHEMAS:
+            properties[key] = SCHEMAS[parent, key]
         elif key == "parts":
             properties[key] = {"type": "integer", "minimum": 1, "maximum": MAX_PARTS}
         elif key in FREE_FORM:
@@ -99,7 +115,7 @@ def schema(values: Json, parent: str = "") -> Json:
             properties[key] = schema(value, key)
         else:
             kinds = {bool: "boolean", int: "integer", list: "array", str: "string", type(None): ["string", "null"]}
-            properties[key] = {"type": ["integer", "null"] if key == "maxReplicas" else kinds[type(value)]}
+            properties[key] = {"type": kinds[type(value)]}
     return {"type": "object", "additionalProperties": False, "properties": properties}
 
 
@@ -117,8 +133,11 @@ def files(kubectl: str) -> dict[pathlib.Path, str]:
         contents[f"{part}.yaml"] = to_yaml(manifest for key, manifest in build(kubectl, part).items() if key not in base)
     for name in MONITORING:
         contents[name.split("/")[-1]] = (components / "monitoring" / name).read_text(encoding="utf-8")
+    contents["restore.yaml"] = (K8S / "restore.yaml").read_text(encoding="utf-8")
+    defaults = yaml.safe_load((CHART / "values.yaml").read_text(encoding="utf-8"))
+    contents["defaults.yaml"] = to_yaml([{key: defaults[key] for key in ADDED_VALUES}])
     by_path = {CHART / "files" / name: text for name, text in contents.items()}
-    values = schema(yaml.safe_load((CHART / "values.yaml").read_text(encoding="utf-8")))
+    values = schema(defaults)
     # Helm adds this value when the chart is used as a subchart.
     values["properties"]["global"] = {}
     by_path[CHART / "values.schema.json"] = json.dumps({"$schema": "http://json-schema.org/draft-07/schema#", **values}, indent=1) + "\n"

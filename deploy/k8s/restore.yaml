@@ -1,6 +1,6 @@
-# Creates the first node of a new cluster from a backup. Run it before the StatefulSet starts; see
-# docs/operate/restore-kubernetes.md. Optional lines are commented out without a space. For encryption at rest,
-# uncomment the three lines that mention the key.
+# Creates the first node of a new cluster from a backup. The Helm chart runs this for you. With kustomize, run it before
+# the StatefulSet starts; see docs/operate/restore-kubernetes.md. Optional lines are commented out without a space. For
+# encryption at rest, uncomment the three lines that mention the key.
 apiVersion: v1
 kind: PersistentVolumeClaim
 metadata:

@@ -14,7 +14,7 @@ pub(super) const GROUPS: [(&str, &str); 6] = [
     ),
     ("For users (rooms and colleagues)", "room dm directory contact group avatar emoji"),
     ("For administrators and compliance staff", "people token operator policy audit import"),
-    ("For cluster operators", "node router worker cluster backup recover recover-office key debug"),
+    ("For cluster operators", "node router worker cluster backup recover recover-office key kubernetes debug"),
     ("For developers", "hook dev load proto completions"),
 ];
 

@@ -1,4 +1,4 @@
-//! `hansard key`: manages the key file for encryption at rest, its escrow copy, and the key for Web Push.
+//! `hansard key`: manages the key file for encryption at rest, its escrow copy, certificates and the Web Push key.
 
 use std::io::{BufRead, IsTerminal};
 use std::path::{Path, PathBuf};
@@ -7,6 +7,7 @@ use anyhow::{Context, Result};
 use clap::{Args, Subcommand};
 use hansard_backup::escrow;
 use hansard_command::files;
+use hansard_kubernetes::{CertificatesArgs, write_certificates};
 use hansard_runtime::text;
 use hansard_storage::{ClusterKey, KeyFile, KeySource, Keyring, keys_needed};
 use rcgen::{KeyPair, PKCS_ECDSA_P256_SHA256};
@@ -39,6 +40,12 @@ pub(crate) enum KeyCommand {
     Restore(CopyArgs),
     /// Create the VAPID key for Web Push, for use with `hansard worker push --vapid-key`.
     Vapid(FileArgs),
+    /// Issue or renew the certificates of nodes, routers and workers, or replace their CA.
+    ///
+    /// Creates a certificate authority (CA) if the directory has none. The certificates are valid for a year.
+    ///
+    /// WARNING: the holder of ca.key can read all messages and impersonate any user. Do not install it on the servers.
+    Certificates(CertificatesArgs),
 }
 
 #[derive(Debug, Args)]
@@ -93,6 +100,7 @@ pub(crate) fn run(command: KeyCommand) -> Result<Exit> {
                 file.display()
             ))?;
         }
+        KeyCommand::Certificates(args) => write_certificates(&args)?,
         KeyCommand::Check(args) => return check(&args),
         KeyCommand::Escrow(args) => {
             let ring = KeyFile(args.from.clone()).keyring()?;

@@ -1,23 +1,43 @@
-# This chart installs one site. For several zones, use the kustomize overlay `three-zone`. See
-# docs/operate/install-kubernetes.md for the steps and the required Secrets. Unknown values are rejected.
+# See docs/operate/install-kubernetes.md. Unknown values are rejected.
+
+# The host name that users open, such as chat.example.com. With it, the chart creates the certificates and keys that are
+# missing, and enables password sign-in unless `routers.settings` configures OIDC or LDAP.
+host: ""
 
 # The image in your registry, preferably with a digest: registry.example.com/hansard@sha256:…
 image: hansard:0.4.0
 # Credentials for a private registry: [{name: my-registry}]
 imagePullSecrets: []
 
+# Three or more values of the label topology.kubernetes.io/zone. Each zone gets its own nodes and routers. If empty, all
+# pods form one site. You cannot add or remove this list after the installation, or change its order.
+zones: []
+
+# Installs one office of a cluster that spans several Kubernetes clusters. See docs/operate/offices/install.md.
+office:
+  name: ""
+  # The initial number of nodes in each office: {boston: 2, denver: 2, bangalore: 2}. Use the same value everywhere, and
+  # do not change it when you add nodes or offices.
+  seeds: {}
+  # The source and destination address ranges of all offices: [10.0.0.0/8]
+  networks: []
+  # For the nodes' Services, such as your cloud's annotation for an internal load balancer.
+  annotations: {}
+  # Creates the keys that all offices share. Pass it with --set, and only when you install the first office.
+  createKeys: false
+
 nodes:
+  # The total for this release. With zones, they are assigned in turn, starting with the first zone.
   replicas: 3
   # The volume of each node. Use local or replicated SSDs with fast, durable fsync. A null class selects the default.
+  # Raising the size grows the existing volumes.
   storage: 50Gi
   storageClass: null
   resources:
     requests: {cpu: "1", memory: 2Gi}
     limits: {memory: 4Gi}
-  # Settings of `hansard node`, which override the pod's defaults. Do not change the first two when you add nodes.
+  # Settings of `hansard node`, which override the pod's defaults. The chart derives the seeds from the layout.
   settings:
-    HANSARD_SEEDS: hansard-node-0.hansard-node:7400,hansard-node-1.hansard-node:7400,hansard-node-2.hansard-node:7400
-    HANSARD_BOOTSTRAP_EXPECT: "3"
     HANSARD_SHARDS: "12"
   # Standard pod fields.
   nodeSelector: {}
@@ -30,6 +50,7 @@ nodes:
   egress: []
 
 routers:
+  # With zones, this and the next value apply to each zone.
   replicas: 2
   # The upper limit for autoscaling. Null disables autoscaling.
   maxReplicas: null
@@ -40,7 +61,7 @@ routers:
   # from the Secret hansard-jwks. That Secret is not needed with HANSARD_JWKS, HANSARD_OIDC_CLIENT_ID, HANSARD_LDAP_URLS
   # or HANSARD_PASSWORDS. See docs/operate/install-kubernetes.md#configure-sign-in.
   settings:
-    HANSARD_NODES: hansard-node-0.hansard-node:7400,hansard-node-1.hansard-node:7400,hansard-node-2.hansard-node:7400
+    # `host` replaces the two example URLs.
     HANSARD_ISSUER: https://login.example.com
     HANSARD_AUDIENCE: hansard
     HANSARD_ADVERTISE_GRPC: https://hansard.example.com
@@ -62,7 +83,7 @@ routers:
 # Scheduling and extra egress rules for all workers: backups, files, virus scanning, search, notifications and webhooks.
 # Each worker's `parts` divides its work among that many pods. See docs/operate/workers.md#run-a-worker-in-parts.
 workers:
-  # The workers' site. Required if their certificate names an office.
+  # The workers' site. Required if their certificate names an office. The default is `office.name`.
   site: ""
   nodeSelector: {}
   tolerations: []
@@ -139,12 +160,53 @@ webhooks:
   settings: {}
   parts: 1
 
-# Uses cert-manager instead of make-secrets.sh to issue and renew the node, router and worker certificates.
+# Uses cert-manager instead of the chart's own CA to issue and renew the node, router and worker certificates.
 certManager: false
 
-# Encrypts the nodes' data at rest with `cluster.key` from the Secret hansard-cluster-key. Create the key with
-# `hansard key make`.
+# Encrypts the nodes' data at rest with `cluster.key` from the Secret hansard-cluster-key. The chart creates the key
+# only for a new cluster.
 sealed: false
+
+# Raise a counter by one to replace the CA, or to add a cluster key. See docs/operate/rotate-keys.md.
+rotation:
+  ca: 0
+  clusterKey: 0
+
+# Restores a backup into an empty namespace, once. Set `store` to enable it. See docs/operate/restore-kubernetes.md.
+restore:
+  store: ""
+  # The two operators who agree to the restore, and the date on which they did: "2026-12-20"
+  by: []
+  date: ""
+  # Further options of `hansard backup restore`: ["--moment=2026-12-20T14:02:00Z"]
+  args: []
+
+# The Jobs that create and renew Secrets, grow volumes, and replace nodes. They are scheduled like workers. See
+# docs/operate/kubernetes-reference.md#jobs.
+jobs:
+  # Null enables them if `host`, `zones`, `rotation` or `restore` is set.
+  enabled: null
+  # Set this to false if another tool creates the Secrets at the same time as the release.
+  createSecrets: true
+  # Replaces `image` for the Jobs. Set it while `image` is release 0.4.0, which cannot run them.
+  image: ""
+  # NetworkPolicy egress rules for the API server. If empty, the Jobs may connect to the ports 443 and 6443.
+  egress: []
+
+# Bootstraps a cluster for load tests, and makes `helm test` run one. See docs/load-test/existing-cluster.md.
+# WARNING: never enable this for a production cluster.
+loadTest:
+  enabled: false
+  # The number of worker pods. Each uses one core.
+  workers: 4
+  # Options of `hansard load users`: [--scenario=peak-hour, --count=20000]
+  args: []
+  # The text of your own scenario, which `--set-file loadTest.scenario=ours.toml` provides.
+  scenario: ""
+  # For the controller and for each worker.
+  resources:
+    requests: {cpu: "1", memory: 512Mi}
+    limits: {memory: 4Gi}
 
 # Creates the PriorityClasses. They are cluster-wide, so set this to false for a second release in the same cluster.
 priorityClasses: true

@@ -76,7 +76,8 @@ TOML
     wait $!
 }
 
-# Prints a storage class with local volumes. A volume is never reused.
+# Prints a storage class with local volumes. A volume is never reused. Claims can grow, because every volume is large
+# enough already.
 volumes() {
     cat <<YAML
 apiVersion: storage.k8s.io/v1
@@ -84,6 +85,7 @@ kind: StorageClass
 metadata: {name: fast-ssd, annotations: {storageclass.kubernetes.io/is-default-class: "true"}}
 provisioner: kubernetes.io/no-provisioner
 volumeBindingMode: WaitForFirstConsumer
+allowVolumeExpansion: true
 YAML
     for machine in "${machines[@]}"; do
         for disk in ReadWriteOncePod-{1..8} ReadWriteOnce-{9..12}; do

@@ -7,7 +7,7 @@ use crate::{finding::Finding, tree::Tree};
 
 /// Each crate, by the last component of its folder, with the workspace crates that it may depend on. Crates under
 /// `tests/` use [`TESTS`] instead.
-const LAYERS: [(&str, &[&str]); 45] = [
+const LAYERS: [(&str, &[&str]); 46] = [
     ("allocator", &[]),
     ("domain", &[]),
     ("failpoint", &[]),
@@ -62,6 +62,7 @@ const LAYERS: [(&str, &[&str]); 45] = [
     ("verify", &["client", "command", "domain", "evidence", "export", "exporter", "record", "runtime"]),
     ("backup", &["command", "domain", "files", "node", "objects", "record", "runtime", "storage"]),
     ("dev", &["client", "command", "loadtest", "node", "os", "proto", "runtime", "storage"]),
+    ("kubernetes", &["command", "dev", "egress", "runtime", "storage"]),
     ("importer", &["client", "command", "domain", "egress", "import", "runtime"]),
     ("cleanup", &["domain", "files", "record", "runtime"]),
     ("witness", &["client", "command", "domain", "evidence", "objects", "record", "verify"]),
@@ -84,6 +85,7 @@ const LAYERS: [(&str, &[&str]); 45] = [
             "failpoint",
             "files",
             "importer",
+            "kubernetes",
             "loadtest",
             "node",
             "objects",
@@ -138,8 +140,19 @@ const RESERVED: [(&str, &[&str], &str); 3] = [
     (
         "anyhow",
         &[
-            "backup", "cleanup", "cli", "command", "dev", "exporter", "importer", "loadtest", "reports", "verify",
-            "witness", "xtask",
+            "backup",
+            "cleanup",
+            "cli",
+            "command",
+            "dev",
+            "exporter",
+            "importer",
+            "kubernetes",
+            "loadtest",
+            "reports",
+            "verify",
+            "witness",
+            "xtask",
         ],
         "libraries have typed errors (thiserror), unless they implement commands",
     ),

@@ -23,16 +23,24 @@ impl SigningKey {
                  with --data"
             )
         })?;
-        let pair = KeyPair::from_pem(&pem).with_context(|| format!("{} is not a PEM private key", path.display()))?;
-        anyhow::ensure!(pair.is_compatible(&PKCS_ED25519), "{} is not an Ed25519 key", path.display());
+        Self::parse(&pem, &path.display().to_string())
+    }
+
+    /// Parses a key. Errors call it `name`.
+    pub fn parse(pem: &str, name: &str) -> Result<Self> {
+        let pair = KeyPair::from_pem(pem).with_context(|| format!("{name} is not a PEM private key"))?;
+        anyhow::ensure!(pair.is_compatible(&PKCS_ED25519), "{name} is not an Ed25519 key");
         Ok(Self { pair })
+    }
+
+    pub fn generate_pem() -> Result<String> {
+        Ok(KeyPair::generate_for(&PKCS_ED25519)?.serialize_pem())
     }
 
     /// Reads the key at `path`. If the file is missing, first creates a key that only its owner can read.
     pub fn load_or_create(path: &Path) -> Result<Self> {
         if !path.exists() {
-            let pair = KeyPair::generate_for(&PKCS_ED25519)?;
-            files::write_private(path, pair.serialize_pem().as_bytes())?;
+            files::write_private(path, Self::generate_pem()?.as_bytes())?;
         }
         Self::load(path)
     }

@@ -17,6 +17,13 @@
   {{- with get (dict "hansard-files" $values.antivirus "hansard-scan" $values.antivirus "hansard-digest" $values.digest "hansard-push" $values.push "hansard-webhooks" $values.webhooks) $name }}
     {{- $_ := merge $spec.template.metadata (dict "annotations" (dict "checksum/settings" (toJson . | sha256sum))) }}
   {{- end }}
+  {{- /* Nodes read the cluster key only at startup. In an office, no Job replaces the pods for a new CA. */}}
+  {{- if and (eq $part "nodes") $values.rotation.clusterKey }}
+    {{- $_ := set $spec.template.metadata.annotations "hansard.internal/key-rotation" (toString (int $values.rotation.clusterKey)) }}
+  {{- end }}
+  {{- if and $values.office.name $values.rotation.ca }}
+    {{- $_ := merge $spec.template.metadata (dict "annotations" (dict "hansard.internal/ca-rotation" (toString (int $values.rotation.ca)))) }}
+  {{- end }}
   {{- include "hansard.pod" (list $root $part $spec.template.spec) }}
   {{- range $spec.volumeClaimTemplates }}{{ include "hansard.claim" (list .spec $section) }}{{ end }}
 {{- else if eq $kind "CronJob" }}
@@ -31,7 +38,10 @@
   {{- include "hansard.claim" (list $spec $values.search) }}
 {{- else if eq $kind "HorizontalPodAutoscaler" }}
   {{- $_ := set $spec "minReplicas" $section.replicas }}{{ $_ := set $spec "maxReplicas" $section.maxReplicas }}
+{{- else if and (eq $kind "Certificate") $values.office.name $spec.dnsNames }}
+  {{- $_ := set $spec "dnsNames" (append $spec.dnsNames (print $values.office.name ".office.hansard.internal")) }}
 {{- else if and (eq $kind "Service") (eq $name "hansard-router") }}
+  {{- if $values.zones }}{{ $_ := set $spec "trafficDistribution" "PreferClose" }}{{ end }}
   {{- $_ := set $object.metadata "annotations" $section.service.annotations }}
   {{- range $key, $value := omit $section.service "annotations" }}{{ if $value }}{{ $_ := set $spec $key $value }}{{ end }}{{ end }}
 {{- else if and (eq $kind "NetworkPolicy") (eq $name "hansard-router") }}
@@ -40,8 +50,10 @@
   {{- $_ := set $object.metadata "annotations" $values.gateway.annotations }}
   {{- $_ := set $spec "gatewayClassName" (required "gateway.className is required: set it to a GatewayClass in your cluster" $values.gateway.className) }}
   {{- $_ := set (first $spec.listeners) "hostname" $values.gateway.host }}
+  {{- if $values.office.name }}{{ $_ := unset (first $spec.listeners) "hostname" }}{{ end }}
 {{- else if eq $kind "HTTPRoute" }}
   {{- $_ := set $spec "hostnames" (list $values.gateway.host) }}
+  {{- with $values.office.name }}{{ $_ := set $spec "hostnames" (append $spec.hostnames (print . "." $values.host)) }}{{ end }}
 {{- else if eq $kind "Ingress" }}
   {{- $host := ne $name "hansard-grpc" | ternary $values.ingress.host ($values.ingress.grpcHost | default (printf "grpc.%s" $values.ingress.host)) }}
   {{- $_ := set $object.metadata "annotations" (merge (deepCopy $values.ingress.annotations) $object.metadata.annotations) }}
@@ -63,6 +75,9 @@
   {{- $container := first $pod.containers }}
   {{- if has "verify" $container.args }}{{ $_ := set $container "args" (append $container.args (printf "--site=%s" $section.site)) }}
   {{- else }}{{ $_ := set $container "env" (append $container.env (dict "name" "HANSARD_SITE" "value" $section.site)) }}{{ end }}
+  {{- if and $values.office.name (not (has "verify" $container.args)) }}
+    {{- $_ := set $container "env" (append $container.env (dict "name" "HANSARD_REACH" "value" (include "hansard.reach" (index . 0)))) }}
+  {{- end }}
 {{- end }}
 {{- if ne $part "workers" }}
   {{- $container := first $pod.containers }}{{ $_ := set $container "resources" $section.resources }}

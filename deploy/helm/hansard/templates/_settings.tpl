@@ -11,6 +11,9 @@
   {{- if $refused }}{{ fail (printf "%s.settings.%s cannot be set: %s" $part $key $refused) }}{{ end }}
   {{- $_ := set $settings $key (include "hansard.text" $value) }}
 {{- end }}
+{{- range $key, $value := fromYaml (include "hansard.derived" (list (index . 0) $part $settings)) }}
+  {{- if has (dig $key "absent" $settings) (list "absent" "https://login.example.com" "https://hansard.example.com") }}{{ $_ := set $settings $key $value }}{{ end }}
+{{- end }}
 {{- if eq $part "routers" }}
   {{- with $values.antivirus.files }}
     {{- if ne . (get $settings "HANSARD_FILES" | default .) }}{{ fail "routers.settings.HANSARD_FILES differs from antivirus.files: routers and workers must share a store, so set only antivirus.files" }}{{ end }}
@@ -28,6 +31,47 @@
   {{- end }}
 {{- end }}
 {{- toYaml $settings }}
+{{- end }}
+
+{{/*
+Returns the settings that follow from the layout and the host name. They replace those that are absent or still have
+their example value. Arguments: the root context, `nodes` or `routers`, and the explicit settings.
+*/}}
+{{- define "hansard.derived" }}
+{{- $root := index . 0 }}{{ $values := $root.Values }}{{ $explicit := index . 2 }}
+{{- $seeds := include "hansard.seeds" $root }}{{ $office := $values.office.name }}
+{{- if $office }}
+HANSARD_REACH: {{ include "hansard.reach" $root | quote }}
+{{- end }}
+{{- if eq (index . 1) "nodes" }}
+HANSARD_SEEDS: {{ quote $seeds }}
+HANSARD_BOOTSTRAP_EXPECT: {{ len (splitList "," $seeds) | quote }}
+{{- if $office }}
+HANSARD_SHUTDOWN_WAIT: 3m
+{{- end }}
+{{- if $values.loadTest.enabled }}
+HANSARD_FOR_LOAD_TESTS: "true"
+{{- end }}
+{{- else }}
+HANSARD_NODES: {{ quote $seeds }}
+{{- with $values.host }}
+{{- if not (or $explicit.HANSARD_OIDC_CLIENT_ID (hasPrefix "http" (get $explicit "HANSARD_JWKS"))) }}
+HANSARD_ISSUER: https://{{ . }}
+{{- end }}
+{{- if not (or $explicit.HANSARD_OIDC_CLIENT_ID $explicit.HANSARD_LDAP_URLS) }}
+HANSARD_PASSWORDS: "true"
+{{- end }}
+{{- if $office }}
+HANSARD_PUBLIC_URL: https://{{ . }}
+HANSARD_ADVERTISE_GRPC: https://{{ $office }}.{{ . }}{{ if not (or $values.gateway.host $values.tlsAtIngress) }}:8443{{ end }}
+HANSARD_ADVERTISE_WS: wss://{{ $office }}.{{ . }}/v1/connect
+{{- else if $values.ingress.host }}
+HANSARD_ADVERTISE_GRPC: https://{{ $values.ingress.grpcHost | default (print "grpc." $values.ingress.host) }}
+{{- else }}
+HANSARD_ADVERTISE_GRPC: https://{{ . }}
+{{- end }}
+{{- end }}
+{{- end }}
 {{- end }}
 
 {{/* Settings that cannot be overridden, each with the reason. */}}

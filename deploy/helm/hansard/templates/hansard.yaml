@@ -1,4 +1,5 @@
 {{- /* Renders the base manifests from `files`, and the components that the values enable. */}}
+{{- include "hansard.values" . }}
 {{- $plain := dict }}
 {{- if or .Values.tlsAtIngress .Values.gateway.host .Values.ingress.host }}
   {{- range splitList "\n---\n" (.Files.Get "files/tls-at-ingress.yaml") }}
@@ -8,8 +9,7 @@
 {{- range splitList "\n---\n" (.Files.Get "files/base.yaml") }}
 {{- $object := fromYaml . }}
 {{- if or $.Values.priorityClasses (ne $object.kind "PriorityClass") }}
----
-{{ include "hansard.object" (list $ (get $plain (printf "%s %s" $object.kind $object.metadata.name) | default .)) }}
+{{- include "hansard.objects" (list $ (get $plain (printf "%s %s" $object.kind $object.metadata.name) | default .)) }}
 {{- end }}
 {{- end }}
 {{- $settings := fromYaml (include "hansard.settings" (list . "routers")) }}
@@ -25,8 +25,11 @@
 {{- range $part, $wanted := $parts }}
 {{- if $wanted }}
 {{- range splitList "\n---\n" ($.Files.Get (printf "files/%s.yaml" $part)) }}
----
-{{ include "hansard.object" (list $ .) }}
+{{- /* Only one office creates the CA. */}}
+{{- $object := fromYaml . }}
+{{- if not (and $.Values.office.name (not $.Values.office.createKeys) (eq $object.kind "Certificate") $object.spec.isCA) }}
+{{- include "hansard.objects" (list $ .) }}
+{{- end }}
 {{- end }}
 {{- end }}
 {{- end }}

@@ -20,7 +20,7 @@ use tokio::{
     net::TcpStream,
     sync::mpsc,
     task::JoinSet,
-    time::{Instant, sleep, sleep_until},
+    time::{Instant, sleep, sleep_until, timeout},
 };
 
 use super::{
@@ -33,6 +33,8 @@ use super::{
 
 /// How long a worker waits for its controller to listen.
 const CONTROLLER_WAIT: Duration = Duration::from_secs(300);
+/// The limit for one attempt, because a stale DNS record can lead to an address that drops packets.
+const CONNECT_TIMEOUT: Duration = Duration::from_secs(10);
 /// The number of clock queries. The one with the shortest round trip is used.
 const CLOCK_SAMPLES: usize = 16;
 
@@ -53,11 +55,16 @@ pub(crate) async fn run(args: WorkerArgs) -> Result<()> {
     work.await.with_context(|| format!("cannot run the job from {controller}"))
 }
 
+/// Connects to the controller, whose machine may not be running or have a DNS record yet.
 async fn connect(address: &str) -> std::io::Result<TcpStream> {
-    let deadline = Instant::now() + CONTROLLER_WAIT;
+    let (deadline, mut is_first) = (Instant::now() + CONTROLLER_WAIT, true);
     loop {
-        match TcpStream::connect(address).await {
-            Err(error) if error.kind() == std::io::ErrorKind::ConnectionRefused && Instant::now() < deadline => {
+        let attempt = timeout(CONNECT_TIMEOUT, TcpStream::connect(address)).await;
+        match attempt.unwrap_or_else(|elapsed| Err(elapsed.into())) {
+            Err(error) if error.kind() != std::io::ErrorKind::InvalidInput && Instant::now() < deadline => {
+                if std::mem::take(&mut is_first) {
+                    eprintln!("hansard: waiting for the controller at {address}: {error}");
+                }
                 sleep(Duration::from_millis(500)).await;
             }
             outcome => return outcome,
