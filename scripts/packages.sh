@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Builds the Debian package and the container image from a binary, and tests each way to install it.
+# Builds the Debian package, the container image and the Helm chart, and tests each way to install it.
 #
 # Usage: scripts/packages.sh PROGRAM FOLDER. It needs root for chroot.
 #
@@ -97,6 +97,7 @@ export root && export -f in_root
 unshare --net bash -c 'ip link set lo up && in_root "$@"' bash setpriv --reuid="${user%:*}" --regid="${user#*:}" --clear-groups \
     sh -c 'cd "$0" && sh /tmp/try.sh "$@" && grep -q "need no password" dev.log' "$workdir" "$entry" "${command[@]}"
 echo "packages: $image matches deploy/Dockerfile, and runs the command of deploy/compose.yaml"
+echo "packages: $(deploy/helm/package.sh "$folder") is the Helm chart"
 
 if [ -n "${INSTALL:-}" ]; then
     # `cargo install` ignores the checkout's cargo configuration, so pass that file to reuse the compiled

@@ -1,6 +1,7 @@
 """Checks built manifests against project rules that a schema cannot express. Each finding says how to fix it."""
 
 import ipaddress
+import json
 import pathlib
 import re
 import sys
@@ -25,6 +26,7 @@ DNS_SERVERS = {
 # Example destinations: one for buckets and identity providers, and one for the company's LDAP server.
 BUCKET = ("203.0.113.7", 443)
 LDAP_SERVER = ("203.0.113.7", 636)
+API_SERVER = ("10.0.0.1", 6443)
 # Destinations that no pod may reach. The metadata service has cloud credentials, and public DNS can leak data.
 METADATA = "the cloud's metadata service"
 FORBIDDEN = {METADATA: ("169.254.169.254", 80), "a public DNS server": ("8.8.8.8", 53)}
@@ -63,6 +65,42 @@ def node_sets(documents):
     """Returns the StatefulSets of nodes by name. The others are workers that run in parts."""
     sets = of_kind(documents, "StatefulSet").items()
     return {name: owner for name, owner in sets if owner["metadata"]["labels"]["app.kubernetes.io/component"] == "node"}
+
+
+def chart_jobs(documents):
+    """Yields the name and the pod template of each of the Helm chart's own Jobs."""
+    for document in documents:
+        if document["kind"] in ("CronJob", "Job", "Pod") and is_chart_job(document):
+            spec = document["spec"]
+            yield document["metadata"]["name"], spec.get("jobTemplate", {}).get("spec", spec).get("template", document)
+
+
+def is_chart_job(document):
+    return document["metadata"]["labels"]["app.kubernetes.io/component"] == "job"
+
+
+def restore_objects(documents):
+    """Yields the claim and the Job that the chart's Job `prepare` would create."""
+    for _, template in chart_jobs(documents):
+        for argument in template["spec"]["containers"][0]["args"]:
+            if argument.startswith("--restore="):
+                request = json.loads(argument.removeprefix("--restore="))
+                yield from (request["claim"], request["job"])
+
+
+def check_chart_jobs(documents):
+    """Checks that the chart's Jobs can reach the API server, and that none can read or change every Secret."""
+    policies, roles = of_kind(documents, "NetworkPolicy").values(), of_kind(documents, "Role")
+    for name, template in chart_jobs(documents):
+        labels, account = template["metadata"]["labels"], template["spec"].get("serviceAccountName")
+        if reaches(policies, labels, *FORBIDDEN[METADATA]):
+            yield f"{name}: a NetworkPolicy lets it reach {METADATA}"
+        if account and not (account in roles and reaches(policies, labels, *API_SERVER)):
+            yield f"{name}: needs a Role, and a NetworkPolicy that lets it reach the API server"
+    for name, role in roles.items():
+        for rule in role["rules"]:
+            if "secrets" in rule["resources"] and rule["verbs"] != ["create"] and not rule.get("resourceNames"):
+                yield f"Role {name}: must name the Secrets that it covers"
 
 
 def check_parts(documents):
@@ -214,16 +252,18 @@ def check_office(documents):
             is_server = "HANSARD_SEEDS" in config or "HANSARD_AUDIENCE" in config
             if is_server and f"{address}={pod}.hansard-node:7400" not in config.get("HANSARD_REACH", "").split(","):
                 yield f"{pod}: HANSARD_REACH of nodes and routers needs an entry for it"
-    drain_wait = next(int(config.get("HANSARD_DRAIN_WAIT_S", 0)) for config in configs if "HANSARD_SEEDS" in config)
+    nodes = next(config for config in configs if "HANSARD_SEEDS" in config)
+    wait = 60 * int(nodes.get("HANSARD_SHUTDOWN_WAIT", "0m").removesuffix("m")) or int(nodes.get("HANSARD_DRAIN_WAIT_S", 0))
     for owner, spec in pods(documents):
         name = owner["metadata"]["name"]
-        if owner["kind"] == "StatefulSet" and not 0 < drain_wait <= spec["terminationGracePeriodSeconds"] - 30:
-            yield f"{name}: HANSARD_DRAIN_WAIT_S must be set, and leave 30 s of the grace period for the drain"
+        if name in node_sets(documents) and not 0 < wait <= spec["terminationGracePeriodSeconds"] - 30:
+            yield f"{name}: HANSARD_SHUTDOWN_WAIT or HANSARD_DRAIN_WAIT_S must be set, and leave 30 s of the grace period"
         if not any(variable["name"] == "HANSARD_SITE" for variable in spec["containers"][0]["env"]):
             yield f"{name}: without HANSARD_SITE it can't use a certificate of its office"
     for name, job in of_kind(documents, "CronJob").items():
         container = job["spec"]["jobTemplate"]["spec"]["template"]["spec"]["containers"][0]
-        if not any(variable["name"] == "HANSARD_SITE" for variable in container["env"]):
+        has_flag = any(argument.startswith("--site=") for argument in container["args"])
+        if not (is_chart_job(job) or has_flag or any(variable["name"] == "HANSARD_SITE" for variable in container["env"])):
             yield f"CronJob {name}: set HANSARD_SITE, or it fails once a shard is confined"
 
 
@@ -251,9 +291,9 @@ def reaches(policies, pod, destination, port):
     for policy in policies:
         if selects(policy["spec"]["podSelector"], pod):
             for rule in policy["spec"].get("egress", []):
-                # A rule without ports allows all ports.
+                # A rule without ports allows all ports, and one without peers allows all destinations.
                 ports = {allowed["port"] for allowed in rule.get("ports", [])}
-                if port in (ports or {port}) and any(matches_peer(peer, destination) for peer in rule["to"]):
+                if port in (ports or {port}) and ("to" not in rule or any(matches_peer(peer, destination) for peer in rule["to"])):
                     return True
     return False
 
@@ -333,6 +373,8 @@ def check_restore(documents):
     """
     policies, sets = of_kind(documents, "NetworkPolicy").values(), of_kind(documents, "StatefulSet").items()
     for name, job in of_kind(documents, "Job").items():
+        if is_chart_job(job):
+            continue
         template = job["spec"]["template"]
         spec, (container,) = template["spec"], template["spec"]["containers"]
         job_env = {variable["name"]: variable.get("value") for variable in container["env"]}
@@ -348,7 +390,7 @@ def check_restore(documents):
         node_spec = owners[0]["spec"]["template"]["spec"]
         settings = {variable["name"]: variable.get("value") for variable in node_spec["containers"][0]["env"]}
         for variable in job_env.keys() - {"HANSARD_NAME"}:
-            if job_env[variable] != settings.get(variable):
+            if job_env[variable] not in (settings.get(variable), str(settings.get(variable)).replace("$(HANSARD_NAME)", node)):
                 yield f"Job {name}: {variable} differs from that of {node}"
         configs = of_kind(documents, "ConfigMap").values()
         seeds = next(config["data"]["HANSARD_SEEDS"] for config in configs if "HANSARD_SEEDS" in config["data"])
@@ -391,7 +433,8 @@ def check(documents):
     yield from check_bootstrap(documents)
     yield from check_node_addresses(documents)
     yield from check_office(documents)
-    yield from check_restore(documents)
+    yield from check_restore([*documents, *restore_objects(documents)])
+    yield from check_chart_jobs(documents)
     yield from check_parts(documents)
     rolling = [s for s in node_sets(documents).values() if s["spec"]["updateStrategy"]["type"] != "OnDelete"]
     if len(node_sets(documents)) > 1 and rolling:

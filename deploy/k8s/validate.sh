@@ -92,6 +92,26 @@ chart "$workers,$parts,backup.attachments=true,workers.site=paris,antivirus.site
 [ "$(grep -c -e '--part=' "$scratch/helm-parts.yaml")" = 6 ] || fail "the Helm chart does not split all six workers"
 grep -q -e '--site-files=paris=s3://paris' "$scratch/helm-parts.yaml" || fail "the Helm chart backs up no attachments"
 count=$((count + 1))
+host=host=chat.example.com
+restore='sealed=true,restore.store=s3://old,restore.by={Ann,Bob},restore.date=2026-12-20'
+office="$host,office.name=boston,office.seeds.boston=2,office.seeds.denver=2,office.networks={10.0.0.0/8},nodes.replicas=2"
+for layout in "site:$host,$restore,loadTest.enabled=true,rotation.clusterKey=1" \
+    "zones:$host,zones={a,b,c},nodes.replicas=5,routers.maxReplicas=9,rotation.ca=1,$restore,$workers" \
+    "office:$office,rotation.ca=1,$restore,$workers,$parts" \
+    "office-gateway:$office,certManager=true,gateway.host=chat.example.com,gateway.className=any,$workers"; do
+    chart "${layout#*:}" >"$scratch/helm-${layout%%:*}.yaml" || fail "the Helm chart can't be built with $layout"
+    chart "${layout#*:}" | cmp -s - "$scratch/helm-${layout%%:*}.yaml" || fail "the Helm chart renders $layout differently each time"
+    count=$((count + 1))
+done
+# `helm upgrade --reuse-values` renders the chart with the defaults of the previous one, whose image cannot run the Jobs.
+cp -r "$here/../helm/hansard" "$scratch/reused"
+"$venv/bin/python" - "$scratch/reused" <<'PYTHON'
+import pathlib, sys, yaml
+values, added = (pathlib.Path(sys.argv[1], name) for name in ("values.yaml", "files/defaults.yaml"))
+values.write_text(yaml.safe_dump({k: v for k, v in yaml.safe_load(values.read_text()).items() if k not in yaml.safe_load(added.read_text())}))
+PYTHON
+"$helm" template hansard "$scratch/reused" --namespace hansard >"$scratch/reused-values" || fail "the Helm chart needs values that 0.4.0 lacks"
+! grep -q 'helm.sh/hook' "$scratch/reused-values" || fail "the Helm chart runs a Job with the values of 0.4.0"
 # With file attachments enabled, Helm and kustomize must install the same objects.
 "$kubectl" kustomize "$here/base" >"$scratch/base" || fail "the base can't be built"
 for scanner in files:none antivirus:clamd icap:icap://scanner.example.com:1344/avscan; do
@@ -100,7 +120,8 @@ for scanner in files:none antivirus:clamd icap:icap://scanner.example.com:1344/a
         fail "the Helm chart does not install what components/${scanner%%:*} does"
     count=$((count + 1))
 done
-for refused in antivirus.scanner=mcafee routers.replcas=3 search.parts=0 push.settings.HANSARD_PART=0/2 "${own}_ISUER=a" "${own}_WS_LISTEN=a:1" "${own}_LDAP_PASSWORD=a" nodes.settings.HANSARD_DATA=/a gateway.host=a; do
+for refused in antivirus.scanner=mcafee routers.replcas=3 search.parts=0 push.settings.HANSARD_PART=0/2 "${own}_ISUER=a" "${own}_WS_LISTEN=a:1" "${own}_LDAP_PASSWORD=a" nodes.settings.HANSARD_DATA=/a gateway.host=a \
+    "zones={a,b}" office.name=boston rotation.clusterKey=1 loadTest.enabled=true; do
     if chart "$refused" >"$scratch/refused" 2>&1 || ! grep -q "$(echo "${refused%%=*}" | sed 's/.*\.//;s/host/className/')" "$scratch/refused"; then
         fail "the Helm chart must reject $refused with an error that names the value"
     fi
@@ -147,6 +168,10 @@ refuses component-cert-manager 's/rotationPolicy: Never/rotationPolicy: Always/'
 refuses component-backup 's/image: hansard:.*/image: hansard/'
 refuses helm-parts 's/replicas: 4/replicas: 3/'
 refuses helm-parts 's/whenScaled: Delete/whenScaled: Retain/'
+refuses helm-zones 's/type: OnDelete/type: RollingUpdate/'
+refuses helm-zones 's/,"resourceNames":."hansard-ca".//;s/"resourceNames":."hansard-ca".,//'
+refuses helm-site 's/"port":6443/"port":80/'
+refuses helm-office 's/terminationGracePeriodSeconds: 300/terminationGracePeriodSeconds: 180/'
 refuses component-files 's/HANSARD_FILES: /HANSARD_SCANNER: /'
 refuses restore-on 's/value: hansard-node-0/value: hansard-node-3/'
 refuses restore-on 's/except: .169.254.169.254/except: [169.254.169.253/'

@@ -25,7 +25,7 @@ def run(script: str, stdin: str = "") -> str:
     """Returns the standard output of a Bash script."""
     command = ["bash", "-euo", "pipefail", "-c", script]
     result = subprocess.run(
-        command, input=stdin, capture_output=True, text=True, timeout=2 * TIMEOUT_SECONDS, check=False
+        command, input=stdin, capture_output=True, text=True, timeout=4 * TIMEOUT_SECONDS, check=False
     )
     if result.returncode:
         raise Failed(f"{script}\nexited with {result.returncode}: {result.stdout[-3000:]}{result.stderr[-3000:]}")

@@ -1,5 +1,6 @@
 """Stops the nodes, and runs the history checker on their volumes and on the clients' histories."""
 
+import base64
 import json
 import pathlib
 import uuid
@@ -50,9 +51,11 @@ def dump(namespace: Namespace, nodes: dict[str, str]) -> None:
     claims = namespace.kubectl("get pvc -o name")
     pods = {f"data-{pod}": node for pod, node in nodes.items() if f"/data-{pod}\n" in claims}
     namespace.apply(*(idle_pod(pod, {"persistentVolumeClaim": {"claimName": pod}}) for pod in pods))
+    key = base64.b64decode(namespace.secrets().get("hansard-cluster-key", {}).get("cluster.key", "")).decode()
     for pod, node in pods.items():
         namespace.wait_for("condition=Ready", f"pod/{pod}")
-        namespace.kubectl(f"exec {pod} -- hansard-chaos dump --data /data/data --name {node} --out /tmp")
+        options = f"--data /data/data --name {node} --out /tmp" + (" --cluster-key /dev/stdin" if key else "")
+        namespace.kubectl(f"exec -i {pod} -- hansard-chaos dump {options}", key)
         namespace.fetch_histories(pod)
     namespace.kubectl(f"delete pod --wait=false {' '.join(pods)}")
 
@@ -78,6 +81,10 @@ def check(
     cluster = cluster or converged(namespaces[0])
     for namespace in namespaces:
         namespace.kubectl(f"scale statefulset {NODES} --replicas 0")
+    for namespace in namespaces:
+        # Nodes that take turns would wait for the first to return. A second signal ends that.
+        for pod in namespace.get(f"pods {NODES}") if len(namespaces) > 1 else []:
+            namespace.kubectl(f"exec {pod['metadata']['name']} -- sh -c 'kill 1 && sleep 1 && kill 1' || true")
     for namespace in namespaces:
         dump(namespace, membership.nodes(cluster))
     shards = [

@@ -11,22 +11,30 @@ import time
 from collections.abc import Callable
 
 from commands import REPOSITORY, log, run
-from scenarios import growth, maintenance, offices, restore, rollouts, workers, zones
+from scenarios import growth, load_job, maintenance, offices, restore, rollouts, rotation, workers, zones
 
 API_ONLY = {
     "restart": rollouts.restart,
     "upgrade": rollouts.upgrade,
-    "maintenance": maintenance.test,
+    "rotation": rotation.test,
     "growth": growth.test,
+    "load": load_job.test,
 }
-# The additional scenarios also control machines, the network or servers outside Kubernetes.
-ALL = API_ONLY | {"zones": zones.test, "workers": workers.test, "restore": restore.test, "offices": offices.test}
+# The additional scenarios also control machines, volumes, the network or servers outside Kubernetes.
+ALL = API_ONLY | {
+    "maintenance": maintenance.test,
+    "zones": zones.test,
+    "kustomize": zones.kustomize,
+    "workers": workers.test,
+    "restore": restore.test,
+    "offices": offices.test,
+}
 NAMESPACES = ["hansard", *offices.OFFICES]
 
 
 def describe(namespace: str) -> None:
     """Prints what is needed to debug a failure."""
-    logs = "logs -l app.kubernetes.io/name=hansard --prefix --tail 25 --ignore-errors"
+    logs = "logs -l app.kubernetes.io/name=hansard --prefix --all-containers --tail 25 --ignore-errors"
     for command in ("get pods,pvc -o wide", "events --types Warning", logs):
         print(run(f"timeout 20 kubectl -n {namespace} {command} || true"), end="")
 
@@ -35,6 +43,7 @@ def run_scenario(name: str, scenario: Callable[[], None]) -> None:
     folder = pathlib.Path(os.environ["SCRATCH"], name)
     shutil.copytree(REPOSITORY / "deploy", folder / "deploy")
     (folder / "histories").mkdir()
+    run(f"{REPOSITORY}/deploy/helm/package.sh {folder}")
     started = time.monotonic()
     log(f"{name}: started")
     try:

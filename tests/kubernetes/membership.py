@@ -38,8 +38,6 @@ def wait_until_balanced(namespace: Namespace, count: int) -> Json:
 
 def swap(namespace: Namespace, pod: str, old: str) -> None:
     """Replaces a pod's previous node with the new one in it."""
-    new = wait_for_node(namespace, pod, "STANDBY")
-    for command in manual("replace-node", "join NEW_ID", {"NEW_ID": new, "OLD_ID": old}).splitlines():
-        namespace.hansard(command.removeprefix("hansard "))
+    namespace.hansard(manual("replace-node", "cluster replace", {"hansard-node-N": pod}).removeprefix("hansard "))
     assert wait_for_node(namespace, pod, "DECOMMISSIONED") == old
     namespace.wait_for_rollouts()

@@ -7,6 +7,7 @@ import shlex
 from commands import TIMEOUT_SECONDS, Json, run, wait
 
 IMAGE = "hansard:test"
+PREVIOUS_IMAGE = "hansard:previous"
 HOST = "chat.example.com"
 NODES = "-l app.kubernetes.io/component=node"
 ROUTERS = "-l app.kubernetes.io/component=router"
@@ -83,6 +84,14 @@ class Namespace:
         assert result == {expected}, f"the Job {name} ended as {result}: {output}"
         return output
 
+    def pod_ids(self, selector: str) -> set[str]:
+        return {pod["metadata"]["uid"] for pod in self.get(f"pods {selector}")}
+
+    def secrets(self) -> dict[str, Json]:
+        """Returns the data of Hansard's Secrets."""
+        found = self.get("secrets -l app.kubernetes.io/name=hansard")
+        return {secret["metadata"]["name"]: secret["data"] for secret in found}
+
     def address(self, service: str) -> str:
         return self.get(f"service/{service}")["spec"]["clusterIP"]
 
@@ -93,7 +102,7 @@ class Namespace:
         pod = idle_pod("client", {"emptyDir": {}}, hostAliases=aliases, priorityClassName="hansard-node", **spec)
         self.apply(pod, policy | {"spec": egress})
         self.wait_for("condition=Ready", "pod/client")
-        self.put("/data/ca.crt", pathlib.Path("certificates/public.crt").read_text())
+        self.put("/data/ca.crt", pathlib.Path("public.crt").read_text())
 
     def put(self, path: str, content: str) -> None:
         self.kubectl(f"exec -i client -- tee {path}", content)

@@ -34,7 +34,7 @@ fi
 KUBERNETES_TOOLS=$(scripts/tools.sh kubernetes)
 scripts/tools.sh seaweedfs scanners >/dev/null
 images=("test=$programs/hansard")
-[[ $selected != *upgrade* ]] || images+=("previous=$(tests/compat/released.sh 1be1dfa)")
+[[ $selected != *upgrade* && $selected != *zones* ]] || images+=("previous=$(tests/compat/released.sh 1be1dfa)")
 
 SCRATCH=$(mktemp -d /var/tmp/hansard-k8s.XXXXXX)
 export SCRATCH KUBERNETES_TOOLS KUBECACHEDIR=$SCRATCH/cache HELM_CACHE_HOME=$SCRATCH/cache

@@ -101,6 +101,9 @@ pub(crate) struct Run {
 
 #[derive(Debug, Args)]
 pub(crate) struct Dump {
+    /// The key file, if the data is encrypted.
+    #[arg(long)]
+    pub(crate) cluster_key: Option<PathBuf>,
     /// The node's data directory.
     #[arg(long, value_name = "DIR")]
     pub(crate) data: PathBuf,

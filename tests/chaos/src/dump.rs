@@ -7,14 +7,15 @@ use hansard_checker::Writer;
 use hansard_checker::format::{Kind, Node};
 use hansard_domain::meta::Meta;
 use hansard_domain::{Body, Rows, Shard, ShardId, read};
-use hansard_storage::{FreshIdentity, Options, RocksOptions, Store};
+use hansard_storage::{FreshIdentity, KeyFile, KeySource, Options, RocksOptions, Store};
 
 use crate::args;
 
 pub(crate) fn dump(args: &args::Dump) -> Result<()> {
     // Opening an empty directory would initialise a new node.
     ensure!(args.data.join("IDENTITY").exists(), "{} holds no node", args.data.display());
-    let options = Options::new(&args.data, FreshIdentity { store: [0; 16], node: 1 });
+    let keys = args.cluster_key.clone().map(|file| KeyFile(file).keyring()).transpose()?;
+    let options = Options { keys, ..Options::new(&args.data, FreshIdentity { store: [0; 16], node: 1 }) };
     let store = Store::open_real(options, RocksOptions::default())?;
     let mut out = Writer::create(&args.out, Kind::Node, &args.name)?;
     let shards = store.shards();

@@ -58,7 +58,7 @@ def find_all(namespace: Namespace, rooms: list[str]) -> None:
 
 
 def test() -> None:
-    namespace = install.with_helm()
+    namespace = install.with_client()
     with Load(namespace) as load:
         with load.step("scale from 3 to 5 nodes"):
             add_nodes(namespace)

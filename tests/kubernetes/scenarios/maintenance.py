@@ -1,31 +1,62 @@
-"""Scaling, a lost volume, a bad setting and certificate renewal, on a Helm release."""
+"""Scaling, larger and lost volumes, a bad setting and certificate renewal, on a Helm release."""
 
-import pathlib
+import json
 import re
+import time
 
 import histories
 import install
 import membership
-from commands import manual, run, substitute, wait
+from commands import Json, failure, manual, run, wait
 from load import Load
 from namespace import NODES, ROUTERS, Namespace
 
 ADDED = ["hansard-node-3", "hansard-node-4"]
+SIZE = "80Gi"
+
+
+def apply(**values: Json) -> None:
+    """Applies values on top of those with the larger volumes."""
+    install.helm_upgrade(**values | {"nodes": {"storage": SIZE, **values.get("nodes", {})}})
+
+
+def claim_sizes(namespace: Namespace) -> set[str]:
+    return {claim["spec"]["resources"]["requests"]["storage"] for claim in namespace.get(f"pvc {NODES}")}
+
+
+def allow_expansion(is_allowed: bool) -> None:
+    run(f"kubectl patch storageclass fast-ssd -p '{json.dumps({'allowVolumeExpansion': is_allowed})}'")
+
+
+def grow_volumes(namespace: Namespace) -> None:
+    pods = namespace.pod_ids(NODES)
+    allow_expansion(False)
+    failure(apply)
+    allow_expansion(True)
+    assert "allowVolumeExpansion" in namespace.wait_for_job("hansard-prepare", "Failed")
+    assert claim_sizes(namespace) == {"50Gi"}
+    apply()
+    assert claim_sizes(namespace) == {SIZE}
+    assert namespace.pod_ids(NODES) == pods
+
+
+def refuse_other_layout(namespace: Namespace) -> None:
+    failure(lambda: apply(zones=["zone-a", "zone-b", "zone-c"]))
+    assert "cannot change" in namespace.wait_for_job("hansard-prepare", "Failed")
 
 
 def scale_up(namespace: Namespace) -> None:
-    install.helm_upgrade(nodes={"replicas": 5})
+    apply(nodes={"replicas": 5})
     for pod in ADDED:
-        namespace.hansard(f"cluster join {membership.wait_for_node(namespace, pod, 'STANDBY')}")
+        membership.wait_for_node(namespace, pod, "STANDBY")
+        namespace.hansard(f"cluster join {pod}")
     membership.wait_until_balanced(namespace, 5)
     namespace.wait_for_rollouts()
 
 
 def scale_down(namespace: Namespace) -> None:
-    for pod in reversed(ADDED):
-        namespace.hansard(f"cluster decommission {membership.wait_for_node(namespace, pod, 'ACTIVE')}")
-        membership.wait_for_node(namespace, pod, "DECOMMISSIONED")
-    install.helm_upgrade(nodes={"replicas": 3})
+    namespace.hansard(manual("add-remove-nodes", "cluster decommission").removeprefix("hansard "))
+    apply(nodes={"replicas": 3})
     namespace.wait_for_rollouts()
     membership.wait_until_balanced(namespace, 3)
 
@@ -34,6 +65,7 @@ def lose_volume(namespace: Namespace) -> None:
     old = membership.wait_for_node(namespace, "hansard-node-0", "ACTIVE")
     run(manual("replace-node", "delete pvc", {"node-N": "node-0"}))
     membership.swap(namespace, "hansard-node-0", old)
+    assert claim_sizes(namespace) == {SIZE}
 
 
 def roll_back_bad_setting(namespace: Namespace) -> None:
@@ -41,9 +73,9 @@ def roll_back_bad_setting(namespace: Namespace) -> None:
         pods = namespace.get(f"pods {NODES}")
         return [each["restartCount"] for pod in pods for each in pod["status"].get("containerStatuses", [])]
 
-    install.helm_upgrade(nodes={"settings": {"HANSARD_TLS_CA": "/missing"}})
+    run(f"helm upgrade hansard {install.CHART} -n hansard --reuse-values --set nodes.settings.HANSARD_TLS_CA=/missing")
     wait("only the last node to crash", lambda: list(map(bool, restarts())) == [False, False, True])
-    run("helm -n hansard rollback hansard")
+    install.helm_rollback()
     namespace.wait_for_rollouts()
 
 
@@ -58,16 +90,18 @@ def metrics(namespace: Namespace, selector: str, pattern: str) -> list[float]:
 
 
 def renew_certificates(namespace: Namespace) -> None:
-    # A longer lifetime makes the new certificates recognisable.
-    script = pathlib.Path("deploy/k8s/make-secrets.sh")
-    script.write_text(substitute(script.read_text(), {"\ndays=365": "\ndays=730"}))
-    run(manual("rotate-keys", "make-secrets.sh"))
-    run("kubectl apply -f certificates/internal.yaml")
-    series = 'hansard_certificate_left_seconds(?=.*"internal")(?=.*"own")'
-    wait(
-        "every process to reload its certificate",
-        lambda: min(metrics(namespace, "-l app.kubernetes.io/name=hansard", series)) > 700 * 86_400,
-    )
+    def expiries() -> list[float]:
+        series = 'hansard_certificate_left_seconds(?=.*"internal")(?=.*"own")'
+        left = metrics(namespace, "-l 'app.kubernetes.io/component in (node,router)'", series)
+        return [time.time() + seconds for seconds in left]
+
+    previous, started = namespace.secrets(), time.time()
+    due = [f"hansard-{role}-tls" for role in ("node", "router", "worker")]
+    namespace.kubectl(f"annotate secret {' '.join(due)} --overwrite hansard.internal/expires={started:.0f}")
+    namespace.kubectl("create job renew --from cronjob/hansard-renew")
+    namespace.wait_for_job("renew")
+    assert [name for name, data in namespace.secrets().items() if data != previous[name]] == due
+    wait("every process to reload its certificate", lambda: min(expiries()) > started - 1 + 365 * 86_400)
 
 
 def remove_busiest_router(namespace: Namespace) -> None:
@@ -75,15 +109,17 @@ def remove_busiest_router(namespace: Namespace) -> None:
     sessions, busiest = max(zip(metrics(namespace, ROUTERS, "hansard_router_sessions[ {]"), names, strict=True))
     assert sessions > 0
     namespace.kubectl(f"annotate {busiest} controller.kubernetes.io/pod-deletion-cost=-1")
-    install.helm_upgrade(routers={"replicas": 1})
+    apply(routers={"replicas": 1})
     namespace.wait_for("delete", busiest)
 
 
 def test() -> None:
-    namespace = install.with_helm()
+    namespace = install.with_client()
     steps = {
         # The later steps open new connections with the renewed certificates.
         "renew the certificates": renew_certificates,
+        "refuse a change to zones": refuse_other_layout,
+        "grow the volumes": grow_volumes,
         "scale from 3 to 5 nodes": scale_up,
         "scale from 5 to 3 nodes": scale_down,
         "lose a volume": lose_volume,

@@ -1,5 +1,6 @@
-"""The office overlay in three namespaces, each on its own machine, with one office partitioned from the others."""
+"""Three offices in three namespaces, each on its own machine. They are upgraded together, and one is partitioned."""
 
+import concurrent.futures
 import contextlib
 import json
 import pathlib
@@ -12,7 +13,7 @@ import membership
 import servers
 from commands import manual, run, wait
 from load import FAILURE_SECONDS, RATE, Load
-from namespace import HOST, Namespace
+from namespace import HOST, IMAGE, NODES, Namespace
 
 PAGE = "offices/install"
 # Each office's machine.
@@ -21,26 +22,45 @@ OFFICES = {"boston": "m1", "denver": "m2", "bangalore": "m3"}
 ISOLATION_SECONDS = 10
 
 
-def deploy(office: str) -> Namespace:
-    """Deploys an office. A namespace stands in for its Kubernetes cluster, and cluster IPs for its load balancers."""
-    selector = {"kubernetes.io/hostname": OFFICES[office]}
-    pin = json.dumps([{"op": "add", "path": "/spec/template/spec/nodeSelector", "value": selector}])
-    issuer = {"name": "hansard-router", "behavior": "merge", "literals": [f"HANSARD_ISSUER=https://{HOST}"]}
-    overlay = {
-        "namespace": office,
-        "resources": [f"../../deploy/k8s/overlays/{office}", "secrets.yaml"],
-        "images": [{"name": "hansard", "newTag": "test"}],
-        "configMapGenerator": [issuer],
-        "patches": [install.shrink_cpu_requests(), {"target": {"kind": "StatefulSet|Deployment"}, "patch": pin}],
-    }
-    pathlib.Path(f"certificates/{office}/kustomization.yaml").write_text(json.dumps(overlay))
-    run(f"kubectl apply -k certificates/{office}")
-    namespace = Namespace(office, f"https://{office}.{HOST}:8443")
-    for service in namespace.get("services"):
-        if name := service["metadata"]["annotations"].get("external-dns.alpha.kubernetes.io/hostname"):
-            servers.add_dns_record(name, service["spec"]["clusterIP"])
-    namespace.start_client(nodeSelector=selector)
-    return namespace
+def in_namespaces(script: str) -> str:
+    """Adapts the manual's commands, so that a namespace stands in for each office's Kubernetes cluster."""
+    script = re.sub(r"--(?:kube-)?context (\S+) -n hansard", r"-n \1", script)
+    script = re.sub(r"--context (\S+) create namespace hansard", r"create namespace \1", script)
+    script = re.sub(r"kubectl --context (\S+)", r'sed "s/namespace: .*/namespace: \1/" | kubectl', script)
+    return re.sub(r"--set office.name=([$\w]+)", r"-f \1.json \g<0>", script)
+
+
+def deploy() -> list[Namespace]:
+    """Installs the offices. Cluster IPs stand in for their load balancers."""
+    values = manual(PAGE, "networks:", {"REGISTRY/hansard:0.4.0": IMAGE, "fast-ssd": "null"})
+    pathlib.Path("values.yaml").write_text(values)
+    for office, machine in OFFICES.items():
+        pin = {"nodeSelector": {"kubernetes.io/hostname": machine}}
+        own = {part: requests | pin for part, requests in install.SMALL_REQUESTS.items()}
+        pathlib.Path(f"{office}.json").write_text(json.dumps(own | {"priorityClasses": office == "boston"}))
+    run(in_namespaces(manual(PAGE, "createKeys")))
+    run(manual(install.PAGE, "> signing.key", {"-n hansard": "-n boston"}))
+    for office in OFFICES:
+        run(manual(install.PAGE, "> public.crt", {"-n hansard": f"-n {office}", "> public": ">> public"}))
+    namespaces = [Namespace(office, f"https://{office}.{HOST}:8443") for office in OFFICES]
+    for namespace in namespaces:
+        for service in namespace.get("services"):
+            if name := service["metadata"]["annotations"].get("external-dns.alpha.kubernetes.io/hostname"):
+                servers.add_dns_record(name, service["spec"]["clusterIP"])
+    for namespace in namespaces:
+        namespace.start_client(nodeSelector={"kubernetes.io/hostname": OFFICES[namespace.name]})
+    return namespaces
+
+
+def upgrade_together(namespaces: list[Namespace]) -> None:
+    """Replaces the nodes of all offices at once, so that only the nodes themselves coordinate."""
+    pods = [namespace.pod_ids(NODES) for namespace in namespaces]
+    script = in_namespaces(manual(PAGE, "|| break", {"|| break": "--set nodes.settings.HANSARD_LOG=info"}))
+    with concurrent.futures.ThreadPoolExecutor() as pool:
+        list(pool.map(run, [script.replace(" ".join(OFFICES), office) for office in OFFICES]))
+    for namespace, previous in zip(namespaces, pods, strict=True):
+        namespace.wait_for_rollouts()
+        assert not previous & namespace.pod_ids(NODES)
 
 
 def assign_homes(namespace: Namespace) -> None:
@@ -64,13 +84,13 @@ def partition(machine: str) -> Iterator[None]:
 
 
 def test() -> None:
-    run(manual(PAGE, "make-secrets.sh"))
-    run(manual(PAGE, "cp -r office"))
-    boston, _, bangalore = namespaces = [deploy(office) for office in OFFICES]
+    boston, _, bangalore = namespaces = deploy()
     for namespace in namespaces:
         namespace.wait_for_rollouts()
     assign_homes(boston)
     with Load(boston, RATE // 2) as majority, Load(bangalore, RATE // 2) as isolated:
+        with majority.step("upgrade all offices, in Boston"), isolated.step("upgrade all offices, in Bangalore"):
+            upgrade_together(namespaces)
         with (
             partition(OFFICES["bangalore"]),
             majority.step("partition, in a connected office", FAILURE_SECONDS),

@@ -1,5 +1,6 @@
 """Restores a backup into a new namespace, and then recovers from a single surviving volume."""
 
+import datetime
 import json
 import os
 import pathlib
@@ -10,27 +11,30 @@ import histories
 import install
 import membership
 import servers
-from commands import TIMEOUT_SECONDS, Json, manual, run, substitute, wait
+from commands import TIMEOUT_SECONDS, Json, failure, manual, run, substitute, wait
 from load import Load
-from namespace import IMAGE, Namespace
+from namespace import IMAGE, NODES, Namespace
 
 PAGE = "restore-kubernetes"
+FEATURES = "sealed: true\nsearch: {enabled: true}\n"
 
 
-def apply_job(name: str, replacements: dict[str, str], *arguments: str) -> None:
+def apply_recovery_job(volume: str, *arguments: str) -> None:
     arguments = ("--by=first operator", "--by=second operator", *arguments)
-    replacements = replacements | {"hansard:0.4.0": IMAGE, "--by=NAME, --by=NAME": ", ".join(arguments)}
-    run("kubectl apply -f -", substitute(pathlib.Path(f"deploy/k8s/{name}.yaml").read_text(), replacements))
+    replacements = {"hansard:0.4.0": IMAGE, "--by=NAME, --by=NAME": ", ".join(arguments), ": VOLUME": f": {volume}"}
+    # The optional lines for the cluster key are enabled.
+    text = re.sub(r"#(- .*key)", r"\1", pathlib.Path("deploy/k8s/recover.yaml").read_text())
+    run("kubectl apply -f -", substitute(text, replacements))
 
 
 def configure(namespace: Namespace, store: str) -> None:
-    install.helm_upgrade(backup={"store": store}, search={"enabled": True})
+    install.helm_upgrade(backup={"store": store})
     namespace.wait_for_rollouts()
 
 
-def back_up(namespace: Namespace, job: str, expected: str = "Complete") -> str:
+def back_up(namespace: Namespace, job: str) -> None:
     namespace.kubectl(f"create job {job} --from cronjob/hansard-backup")
-    return namespace.wait_for_job(job, expected)
+    namespace.wait_for_job(job)
 
 
 def use(namespace: Namespace, word: str) -> Json:
@@ -59,42 +63,69 @@ def interrupt_restore() -> None:
     run("kill -KILL $(pgrep --full '^/usr/local/bin/hansard backup restore')")
 
 
+def write_restore_values(store: str, new_store: str, date: datetime.date) -> None:
+    replacements = {
+        "s3://acme-backup?region=eu-central-1": store,
+        "s3://acme-backup/restored?region=eu-central-1": new_store,
+        "2026-12-20": date.isoformat(),
+    }
+    install.write_values(extra=FEATURES + manual(PAGE, "restore:", replacements))
+
+
 def restore(namespace: Namespace, store: str) -> None:
-    run("kubectl delete namespace hansard")
-    run("kubectl apply -f deploy/k8s/base/shared/namespace.yaml -f certificates/secrets.yaml")
+    command, today = manual(PAGE, "helm upgrade"), datetime.datetime.now(datetime.UTC).date()
+    new_store = servers.bucket("restored")
+
+    def expect_refusal(reason: str) -> None:
+        failure(lambda: run(command))
+        assert reason in namespace.wait_for_job("hansard-prepare", "Failed")
+
+    write_restore_values(store, new_store, today)
+    expect_refusal("has nodes or their volumes")
+    namespace.kubectl("get secret hansard-cluster-key -o jsonpath='{.data.cluster\\.key}' | base64 -d > cluster.key")
+    run("kubectl -n hansard delete deployments,cronjobs,jobs,pods --all && kubectl delete namespace hansard")
+    install.create_namespace()
     install.store_s3_credentials("hansard-backup-keys")
-    for expected in ("Failed", "Complete"):
-        apply_job("restore", {"s3://hansard-backup?region=us-east-1": store})
-        if expected == "Failed":
-            interrupt_restore()
-        output = namespace.wait_for_job("hansard-restore", expected)
-        namespace.kubectl("delete job,networkpolicy hansard-restore")
-    configure(namespace, store)
+    expect_refusal("escrow copy")
+    run(manual("encryption", "create secret"))
+    write_restore_values(store, new_store, today - datetime.timedelta(days=30))
+    expect_refusal("restore.date")
+
+    write_restore_values(store, new_store, today)
+    helm = install.start_helm(command)
+    interrupt_restore()
+    assert helm.wait(TIMEOUT_SECONDS) != 0
+    assert not namespace.get(f"pods {NODES}")
+    run(command)
+    output = namespace.wait_for_job("hansard-restore")
+    install.fetch_credentials()
     namespace.start_client()
+    # With the values left in place, nothing is restored again.
+    namespace.kubectl("delete job hansard-restore")
+    run(command)
+    assert not namespace.kubectl("get job hansard-restore --ignore-not-found")
     expect_cluster_of(namespace, output)
-    refusal = back_up(namespace, "old-store", "Failed")
-    assert "use a separate --store" in refusal, refusal
-    configure(namespace, servers.bucket("restored"))
 
 
 def recover(namespace: Namespace) -> None:
     volume = namespace.get("pvc/data-hansard-node-0")["spec"]["volumeName"]
-    for command in ("scale statefulset", "xargs kubectl patch", "delete pvc"):
+    for command in ("xargs kubectl patch", "delete pvc"):
         run(manual(PAGE, command))
     run(manual("recover", "claimRef", {"VOLUME": volume}))
-    survivor = {"volumeName: VOLUME": f"volumeName: {volume}"}
-    apply_job("recover", survivor)
+    apply_recovery_job(volume)
     code = re.search(r"--accept (\w+)", namespace.wait_for_job("hansard-recover", "Failed"))[1]
     namespace.kubectl("delete job hansard-recover")
-    apply_job("recover", survivor, f"--accept={code}")
+    apply_recovery_job(volume, f"--accept={code}")
     output = namespace.wait_for_job("hansard-recover")
     run(manual("recover", "pvc/hansard-left"))
+    install.write_values(extra=FEATURES)
     configure(namespace, servers.bucket("recovered"))
     expect_cluster_of(namespace, output)
 
 
 def test() -> None:
-    namespace, store = install.with_helm(), servers.bucket("original")
+    install.write_values(extra=FEATURES)
+    namespace, store = install.with_client(), servers.bucket("original")
     install.store_s3_credentials("hansard-backup-keys")
     configure(namespace, store)
     cluster = use(namespace, "original")

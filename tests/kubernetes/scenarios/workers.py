@@ -26,7 +26,7 @@ class Browser:
         self.token = self.post("session/token", {})["token"]
 
     def post(self, path: str, body: Json, token: str = "") -> Json:
-        options = f"--cacert certificates/public.crt --resolve {HOST}:8443:{self.address} -b cookies -c cookies"
+        options = f"--cacert public.crt --resolve {HOST}:8443:{self.address} -b cookies -c cookies"
         headers = f"-H 'origin: {SITE}'" + (f" -H 'authorization: Bearer {token}'" if token else "")
         command = f"curl -sS --fail-with-body {options} {headers} --json @- {SITE}/v1/{path}"
         return json.loads(run(command, json.dumps(body)) or "{}")
@@ -90,7 +90,7 @@ def use_notifications(namespace: Namespace, room: str, seq: int, mails: list[byt
 
 
 def test() -> None:
-    namespace = install.with_helm()
+    namespace = install.with_client()
     mails, pushes = servers.mail_server(), servers.push_service(PUSH_HOST)
     with Load(namespace) as load:
         with load.step("enable and reconfigure all workers"):

@@ -1,25 +1,37 @@
-"""Rollouts, drains and failures with the three-zone overlay.
+"""Rollouts, drains and failures in three zones.
 
 Promise acked-is-durable: No acked message is lost when Kubernetes drains a machine, a process or a whole zone is
 killed, or a volume is reverted to an older copy.
 """
+
+import json
 
 import histories
 import install
 import membership
 from commands import REPOSITORY, failure, manual, run, wait
 from load import FAILURE_SECONDS, Load
-from namespace import NODES, ROUTERS, Namespace, is_ready
+from namespace import IMAGE, NODES, PREVIOUS_IMAGE, ROUTERS, Namespace, is_ready
 
 MACHINE_SCRIPT = REPOSITORY / "tests/kubernetes/cluster/machine.sh"
 # The only machine of zone-c, and its node.
 MACHINE, POD = "m3", "hansard-node-c-0"
 
 
-def roll(namespace: Namespace) -> None:
-    namespace.kubectl(f"set env statefulset {NODES} HANSARD_LOG=info")
-    run("deploy/k8s/roll.sh")
+def upgrade(namespace: Namespace) -> None:
+    install.helm_upgrade(**install.SMALL_REQUESTS, image=IMAGE)
+    assert {node.get("newestLevel") for node in membership.status(namespace)["nodes"]} == {5}
     namespace.wait_for_rollouts()
+
+
+def roll_back_bad_release(namespace: Namespace) -> None:
+    pods = namespace.pod_ids(NODES)
+    command = install.upgrade_command(f"--set image={IMAGE},nodes.settings.HANSARD_TLS_CA=/missing")
+    failure(lambda: run(command, json.dumps(install.SMALL_REQUESTS)))
+    assert "keeps crashing" in namespace.wait_for_job("hansard-roll", "Failed")
+    install.helm_rollback()
+    namespace.wait_for_rollouts()
+    assert len(pods - namespace.pod_ids(NODES)) == 1
 
 
 def drain(namespace: Namespace) -> None:
@@ -65,16 +77,38 @@ def revert_volume(namespace: Namespace) -> None:
     membership.swap(namespace, POD, old)
 
 
-def test() -> None:
+def spread_clients(namespace: Namespace) -> None:
+    """The clients stand for users outside the cluster, whom a load balancer spreads over all zones."""
+    namespace.kubectl("""patch service hansard-router -p '{"spec": {"trafficDistribution": null}}'""")
+
+
+def start_client(namespace: Namespace) -> None:
+    namespace.wait_for_rollouts()
+    spread_clients(namespace)
+    namespace.start_client(nodeName="m1")
+
+
+def kustomize() -> None:
     namespace = install.with_kustomize()
     wait("the autoscalers", lambda: len(namespace.get(f"pods {ROUTERS}")) == 6)
-    namespace.wait_for_rollouts()
-    # The clients stand for users outside the cluster, whom a load balancer spreads over all zones.
-    namespace.kubectl("""patch service hansard-router -p '{"spec": {"trafficDistribution": null}}'""")
-    namespace.start_client(nodeName="m1")
+    start_client(namespace)
+    with Load(namespace) as load, load.step("replace all nodes with roll.sh"):
+        namespace.kubectl(f"set env statefulset {NODES} HANSARD_LOG=info")
+        run(manual("kubernetes-rollouts", "roll.sh"))
+        namespace.wait_for_rollouts()
+    histories.check(namespace)
+
+
+def test() -> None:
+    install.write_values(has_zones=True, image=PREVIOUS_IMAGE)
+    namespace = install.with_helm(**install.SMALL_REQUESTS, jobs={"image": IMAGE})
+    start_client(namespace)
     with Load(namespace) as load:
-        with load.step("replace all nodes with roll.sh"):
-            roll(namespace)
+        with load.step("upgrade from 1be1dfa"):
+            upgrade(namespace)
+        with load.step("roll back a bad release"):
+            roll_back_bad_release(namespace)
+        spread_clients(namespace)
         with load.step("kill a node's process", FAILURE_SECONDS):
             kill_process(namespace)
         with load.step("kill a machine, and with it a zone", FAILURE_SECONDS):

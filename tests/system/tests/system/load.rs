@@ -1,6 +1,8 @@
 //! `hansard load users`: simulated users, with the controller, workers and cluster as real processes.
 
+use std::io::{BufRead, BufReader};
 use std::path::Path;
+use std::process::Stdio;
 
 use serde_json::{Value, json};
 
@@ -62,6 +64,35 @@ fn load_scenario_loses_nothing_in_reconnect_storm_and_router_kill() {
     assert!(stderr.contains(" of 50 users "), "{stderr}");
     assert!(std::fs::read_to_string(dir.path().join("r.html")).unwrap().contains("<svg"));
     assert_eq!(std::fs::read_dir(dir.path().join("data/load")).unwrap().count(), 0, "the cluster's data is removed");
+}
+
+#[test]
+fn killed_remote_worker_fails_the_run_and_the_other_worker_exits() {
+    let dir = tempfile::tempdir_in(env!("CARGO_TARGET_TMPDIR")).unwrap();
+    let load = |line: &str| {
+        let mut command = hansard();
+        command.arg("load").args(line.split(' ')).env("HANSARD_LOAD_SECRET", "0123456789abcdef");
+        command.current_dir(dir.path()).stdout(Stdio::piped()).stderr(Stdio::piped()).spawn().unwrap()
+    };
+    let mut controller = load(
+        "users --dev --nodes 1 --routers 1 --shards 1 --count 10 --duration 10m --remote-workers 2 \
+         --listen 127.0.0.1:0 --output json --report r.html",
+    );
+    let mut log = BufReader::new(controller.stderr.take().unwrap()).lines().map(Result::unwrap);
+    let invitation = log.find(|line| line.contains("--controller")).unwrap();
+    let address = invitation.trim_end_matches('`').rsplit(' ').next().unwrap();
+    let [mut killed, other] = [(); 2].map(|()| load(&format!("worker --controller {address}")));
+    log.find(|line| line.contains(" of 11 users")).expect("the run reports progress");
+    killed.kill().unwrap();
+    killed.wait().unwrap();
+
+    let output = controller.wait_with_output().unwrap();
+    assert_eq!(output.status.code(), Some(1));
+    assert!(log.any(|line| line.contains("lost the connection to worker")));
+    let results: Value = serde_json::from_slice(&output.stdout).unwrap();
+    assert!(results["failures"].to_string().contains("lost the connection to worker"), "{}", results["failures"]);
+    assert!(dir.path().join("r.html").exists());
+    assert!(other.wait_with_output().unwrap().status.success());
 }
 
 /// Runs `hansard load` in `dir`, and returns its exit status and its JSON output.
