@@ -28,10 +28,6 @@ pub(crate) async fn update_nodes(api: &Api) -> Result<()> {
     }
     // A failed node must not block a change that does not affect the nodes.
     if state.outdated().next().is_some() {
-        for pod in state.broken() {
-            progress.step(&format!("{} is not ready, so it is replaced first", pod.name()))?;
-            api.delete(PODS, pod, "Background").await?;
-        }
         replace(api, BTreeSet::new()).await?;
     }
     print::line("all nodes are up to date")
@@ -58,12 +54,21 @@ pub(crate) async fn check(api: &Api) -> Result<()> {
 
 async fn replace(api: &Api, expired: BTreeSet<String>) -> Result<()> {
     let mut progress = Progress::new(STEP_TIMEOUT);
+    // After the first eviction, a broken node is more likely a victim of the change than a reason for it.
+    let mut has_evicted = false;
     loop {
         let state = read(api, expired.clone()).await?;
         match state.next_action() {
             Action::Finish => return Ok(()),
-            Action::Wait(awaited) => progress.wait_for(&awaited).await?,
+            Action::Wait(awaited) => {
+                for pod in state.broken().into_iter().filter(|_| !has_evicted) {
+                    progress.step(&format!("{} is not ready, so it is replaced first", pod.name()))?;
+                    api.delete(PODS, pod, "Background").await?;
+                }
+                progress.wait_for(&awaited).await?;
+            }
             Action::Evict(pod) if api.evict(pod).await? => {
+                has_evicted = true;
                 progress.step(&format!("replacing {}; outdated pods: {}", pod.name(), state.outdated().count()))?;
             }
             Action::Evict(pod) => progress.wait_for(&format!("the disruption budget of {}", pod.name())).await?,

@@ -42,16 +42,16 @@ impl State {
         self.pods.iter().filter(|pod| self.is_outdated(pod))
     }
 
-    /// Returns the nodes to replace first and all at once, because the change may be their fix. If a new pod is not
-    /// ready either, the change is suspect, and a node that still runs keeps its vote.
+    /// Returns the nodes to replace first, because the change may be their fix. They may depend on each other, so they
+    /// are replaced together. If a new pod is not ready either, the change is suspect, and only nodes without a running
+    /// process, and so without a vote, are returned.
     pub(super) fn broken(&self) -> Vec<&Value> {
-        let unready = || self.of("node").filter(|pod| !pod.is_terminating() && pod.condition("Ready").is_none());
-        let is_suspect = unready().any(|pod| !self.has_old_revision(pod));
-        let is_broken = |pod: &Value| {
-            pod["status"]["containerStatuses"][0]["state"]["running"].is_null()
-                || !is_suspect && self.seconds_in_state(pod) >= BROKEN_AFTER_S
-        };
-        unready().filter(|pod| self.has_old_revision(pod) && self.is_manual(pod) && is_broken(pod)).collect()
+        let unready = self.of("node").filter(|pod| !pod.is_terminating() && pod.condition("Ready").is_none());
+        let (mut old, new): (Vec<&Value>, Vec<&Value>) = unready.partition(|pod| self.has_old_revision(pod));
+        let is_down = |pod: &Value| pod["status"]["containerStatuses"][0]["state"]["running"].is_null();
+        old.retain(|pod| self.is_manual(pod) && (new.is_empty() || is_down(pod)));
+        let are_broken = old.iter().all(|pod| is_down(pod) || self.seconds_in_state(pod) >= BROKEN_AFTER_S);
+        if are_broken && self.is_observed() { old } else { Vec::new() }
     }
 
     pub(super) fn next_action(&self) -> Action<'_> {

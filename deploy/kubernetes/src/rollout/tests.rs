@@ -75,11 +75,13 @@ fn bad_release_stops_after_one_node_and_a_rollback_replaces_that_node() {
 }
 
 #[test]
-fn running_node_counts_as_broken_only_after_a_minute() {
+fn running_nodes_are_replaced_together_once_all_are_unready_for_a_minute() {
     let mut state = zones(["old"; 3]);
     set_ready(&mut state.pods[1], false, 59);
     set_ready(&mut state.pods[2], false, 60);
-    assert_eq!(state.broken(), [&state.pods[2]]);
+    assert!(state.broken().is_empty());
+    state.now_s += 1;
+    assert_eq!(state.broken(), [&state.pods[1], &state.pods[2]]);
 }
 
 #[test]
