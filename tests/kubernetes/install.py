@@ -32,7 +32,9 @@ def create_secrets() -> Namespace:
     return create_namespace()
 
 
-def write_values(*, has_zones: bool = False, image: str = IMAGE, extra: str = "") -> None:
+def write_values(*, has_zones: bool = False, image: str = IMAGE, extra: str = "", **values: Json) -> None:
+    """Writes the manual's values, followed by `values` and by the YAML in `extra`."""
+    extra = "".join(f"{key}: {json.dumps(value)}\n" for key, value in values.items()) + extra
     # A null class selects the cluster's default.
     replacements = {"REGISTRY/hansard:0.4.0": image, "fast-ssd": "null", ZONES: ZONES if has_zones else ""}
     pathlib.Path("values.yaml").write_text(manual(PAGE, "storageClass:", replacements) + extra)

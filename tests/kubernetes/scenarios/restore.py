@@ -16,7 +16,10 @@ from load import Load
 from namespace import IMAGE, NODES, Namespace
 
 PAGE = "restore-kubernetes"
-FEATURES = "sealed: true\nsearch: {enabled: true}\n"
+
+
+def write_values(extra: str = "") -> None:
+    install.write_values(extra=extra, sealed=True, search={"enabled": True})
 
 
 def apply_recovery_job(volume: str, *arguments: str) -> None:
@@ -69,7 +72,7 @@ def write_restore_values(store: str, new_store: str, date: datetime.date) -> Non
         "s3://acme-backup/restored?region=eu-central-1": new_store,
         "2026-12-20": date.isoformat(),
     }
-    install.write_values(extra=FEATURES + manual(PAGE, "restore:", replacements))
+    write_values(manual(PAGE, "restore:", replacements))
 
 
 def restore(namespace: Namespace, store: str) -> None:
@@ -118,13 +121,13 @@ def recover(namespace: Namespace) -> None:
     apply_recovery_job(volume, f"--accept={code}")
     output = namespace.wait_for_job("hansard-recover")
     run(manual("recover", "pvc/hansard-left"))
-    install.write_values(extra=FEATURES)
+    write_values()
     configure(namespace, servers.bucket("recovered"))
     expect_cluster_of(namespace, output)
 
 
 def test() -> None:
-    install.write_values(extra=FEATURES)
+    write_values()
     namespace, store = install.with_client(), servers.bucket("original")
     install.store_s3_credentials("hansard-backup-keys")
     configure(namespace, store)

@@ -57,7 +57,7 @@ def refuse_new_cluster_key(namespace: Namespace) -> None:
 
 
 def test() -> None:
-    install.write_values(extra="sealed: true\nsearch: {enabled: true}\n")
+    install.write_values(sealed=True, search={"enabled": True})
     namespace = install.with_client()
     with Load(namespace) as load:
         with load.step("rotate the cluster key"):
