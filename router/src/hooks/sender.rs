@@ -104,6 +104,11 @@ impl Sender<'_> {
         }
     }
 
+    /// Adds the ids of the users and groups that a message mentions by name.
+    pub(crate) async fn resolve_mentions(&self, room: RoomId, message: &mut Message) {
+        Box::pin(mentions::resolve(self, room, message)).await;
+    }
+
     /// Posts an automatic message, and returns its seq. If the request id has been used, returns its first outcome.
     pub(crate) async fn post(
         &self,
@@ -126,7 +131,7 @@ impl Sender<'_> {
         thread_seq: u64,
         mut message: Message,
     ) -> Result<u64, Status> {
-        Box::pin(mentions::resolve(self, room, &mut message)).await;
+        self.resolve_mentions(room, &mut message).await;
         let send = v1::SendMessageRequest {
             // Below that feature level, posting only in the thread is better than losing the message.
             also_in_room: message.reply_broadcast && self.edge.directory().feature_level() >= ALSO_IN_ROOM,

@@ -38,7 +38,7 @@ use super::slack_channels::find_room;
 use super::slack_errors;
 use crate::admission;
 use crate::edge::Edge;
-use crate::hooks::sender::{Dialect, Sender, display_name, seq_of, ts_of};
+use crate::hooks::sender::{Dialect, Sender, bad_body, display_name, seq_of, ts_of};
 
 pub(super) const PATH: &str = "/api/{method}";
 
@@ -145,7 +145,7 @@ async fn call(
         let text = format!("the supported methods are {}", METHODS.map(|(name, _)| name).join(", "));
         status::new(Code::Unimplemented, reason::METHOD_UNKNOWN, text)
     })?;
-    let (who, _slots, _body_slots, mut body) = if bearer(&head.headers).is_some() {
+    let (who, _slots, _body_slots, body) = if bearer(&head.headers).is_some() {
         let (who, slots) = edge.admission.admit(&head.headers, Some(peer), false).await?;
         let body_slots = edge.hook_limits.body_slots(&who, body.size_hint().exact()).await?;
         let body = read_body(&head.headers, body).await.inspect_err(|why| edge.refusals().add(&who, why))?;
@@ -156,11 +156,15 @@ async fn call(
         let (who, slots) = edge.admission.admit(&token_as_header(&body), Some(peer), false).await?;
         (who, slots, None, body)
     };
-    // The query string can hold the arguments, but not the token: proxies log it.
-    if body.is_empty() {
-        body = head.uri.query().unwrap_or_default().into();
-    }
     let sender = Sender { edge, who: &who, deadline };
+    // The query string can hold the arguments, but not the token: proxies log it.
+    let body = if body.is_empty() {
+        head.uri.query().unwrap_or_default().into()
+    } else {
+        let content_type = head.headers.get(::http::header::CONTENT_TYPE).and_then(|value| value.to_str().ok());
+        hansard_slack::to_utf8(body, content_type.unwrap_or_default())
+            .map_err(|error| sender.refuse(bad_body(error)))?
+    };
     let call =
         Call { sender: &sender, arguments: hansard_slack::arguments(&body), origin: origin(edge, &head.headers, peer) };
     let response: BoxFuture<'_, Result<Value, Status>> = match method {
@@ -220,6 +224,7 @@ async fn post_message(sender: &Sender<'_>, headers: &HeaderMap, body: &[u8]) -> 
 async fn update(sender: &Sender<'_>, body: &[u8]) -> Result<Value, Status> {
     let (room, mut message) = read_message(sender, body).await?;
     let target_seq = message_seq(sender, "ts", message.ts.as_deref())?;
+    sender.resolve_mentions(room, &mut message).await;
     keep_omitted_parts(sender, room, target_seq, &mut message).await?;
     let edit = v1::EditMessageRequest {
         request_id: RequestId::from_bytes(sender.edge.entropy().id()).to_string(),
@@ -228,6 +233,7 @@ async fn update(sender: &Sender<'_>, body: &[u8]) -> Result<Value, Status> {
         text: message.text,
         mentions: message.mentioned,
         mention_all: message.mentions_everyone,
+        mention_groups: message.mentioned_groups,
         ..Default::default()
     };
     sender.call_with_attachments(&edit, message.attachment_bytes.unwrap_or(0)).await?;

@@ -31,7 +31,8 @@ pub(super) async fn complete(call: &Call<'_>) -> Result<Value, Status> {
     let channel =
         channel.ok_or_else(|| call.invalid("`channel_id` must name one room: a file belongs to one message"))?;
     let room = find_room(sender, Some(&channel)).await?;
-    let comment = comment(call).await?;
+    let mut comment = comment(call).await?;
+    sender.resolve_mentions(room, &mut comment).await;
     let thread_seq = sender.thread(room, call.arguments.get("thread_ts").as_deref().and_then(seq_of)).await?;
     let request = RequestId::from_parts(&[b"slack files", sender.who.person.as_bytes(), files.join(" ").as_bytes()]);
     let send = v1::SendMessageRequest {
@@ -41,6 +42,7 @@ pub(super) async fn complete(call: &Call<'_>) -> Result<Value, Status> {
         thread_seq,
         mentions: comment.mentioned,
         mention_all: comment.mentions_everyone,
+        mention_groups: comment.mentioned_groups,
         automatic: true,
         files,
         ..Default::default()
