@@ -98,7 +98,7 @@ fn append_after_maximum_index_is_rejected() {
         vote: Some(wire::Vote { term: 1, node: 1, committed: true }),
         previous: Some(wire::LogId { term: 1, index: u64::MAX }),
         entries: vec![LogEntry::new(1, 0, &[1, 0]).encoded()],
-        ..wire::Append::default()..wire::Append::default()
+        ..wire::Append::default()
     };
     assert!(convert::to_append(append).is_err());
 }

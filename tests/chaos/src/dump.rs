@@ -14,7 +14,7 @@ use crate::args;
 pub(crate) fn dump(args: &args::Dump) -> Result<()> {
     // Opening an empty directory would initialise a new node.
     ensure!(args.data.join("IDENTITY").exists(), "{} holds no node", args.data.display());
-    let keys = args.cluster_key.clone().map(|file| KeyFile(file).keyring()).transpose()?;
+    let keys = args.cluster_key.clone().map(|file| KeyFile(file).keyring()).transpose()?.map(std::sync::Arc::new);
     let options = Options { keys, ..Options::new(&args.data, FreshIdentity { store: [0; 16], node: 1 }) };
     let store = Store::open_real(options, RocksOptions::default())?;
     let mut out = Writer::create(&args.out, Kind::Node, &args.name)?;

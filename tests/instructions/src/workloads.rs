@@ -404,6 +404,7 @@ fn feed_decode() -> u64 {
 /// Returns the request in which a leader sends one entry to a follower.
 fn append() -> cluster::ConsensusRequest {
     let append = cluster::Append {
+        timed: false,
         vote: Some(cluster::Vote { term: 3, node: 1, committed: true }),
         previous: Some(cluster::LogId { term: 3, index: 6 }),
         committed: Some(cluster::LogId { term: 3, index: 5 }),
