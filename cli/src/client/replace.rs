@@ -70,6 +70,11 @@ async fn find_nodes(progress: &mut Progress<'_>, args: &ReplaceArgs, is_dry_run:
     let mut last_led = started;
     loop {
         let status = progress.status().await?;
+        let running = |node: &&Node| node.state() == NodeState::Active && node.reachable;
+        if started.elapsed() < HEALTHY_AFTER && matching(&status, &args.node).into_iter().filter(running).count() > 1 {
+            progress.wait(&format!("checking which node named {} is still running", args.node)).await;
+            continue;
+        }
         let plan = plan(&status, args)?;
         let is_led = |leader| status.nodes.iter().any(|node| node.id == leader && node.reachable);
         let leaderless = Vec::from_iter(status.shards.iter().filter(|it| !is_led(it.leader)).map(|it| &*it.name));
