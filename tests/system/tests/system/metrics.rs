@@ -7,7 +7,9 @@ use hansard_proto::v1::{GetBacklogRequest, GetBacklogResponse, Visibility};
 use crate::harness::{Cluster, Over, Person, eventually, get, metric, ready, repository_root, shared};
 
 /// The allowed label names. None identifies a room, user or token.
-const LABELS: [&str; 22] = [
+const LABELS: [&str; 24] = [
+    "replica",
+    "replica_id",
     "path",
     "service",
     "worker",

@@ -127,11 +127,14 @@ async fn telemetry_tells_slow_disks_refusals_and_unknown_outcomes_apart() {
     eventually("the metrics of nodes and routers arrive", || names.into_iter().all(has_metric)).await;
 
     cluster.ready.nodes.iter().filter(|node| node.id != leader).for_each(|node| cluster.kill(node.pid));
-    let request = request_id();
-    let failure = reason(&alice.send_with(&request, &room, TEXT).await.unwrap_err().status.unwrap());
-    let (_, trace) = find_trace(&collector, ("request_id", &request), &["attempt", "retry_wait"]).await;
-    assert_eq!(span(&trace, "propose").error, Some(failure));
-    assert!(trace.iter().filter(|span| span.name == "attempt").all(|span| span.error.is_some()), "{trace:#?}");
+    // The first send times out in a single attempt. The leader has then stepped down, so the router retries the second.
+    for spans in [&["attempt"][..], &["attempt", "retry_wait"]] {
+        let request = request_id();
+        let failure = reason(&alice.send_with(&request, &room, TEXT).await.unwrap_err().status.unwrap());
+        let (_, trace) = find_trace(&collector, ("request_id", &request), spans).await;
+        assert_eq!(span(&trace, "propose").error, Some(failure));
+        assert!(trace.iter().filter(|span| span.name == "attempt").all(|span| span.error.is_some()), "{trace:#?}");
+    }
 
     let everything = String::from_utf8_lossy(&collector.received().bytes).into_owned();
     assert!(everything.contains(&room) && !everything.contains(TEXT));
