@@ -88,7 +88,7 @@ volumeBindingMode: WaitForFirstConsumer
 allowVolumeExpansion: true
 YAML
     for machine in "${machines[@]}"; do
-        for disk in ReadWriteOncePod-{1..8} ReadWriteOnce-{9..12}; do
+        for disk in ReadWriteOncePod-{1..16} ReadWriteOnce-{17..22}; do
             mkdir -p "volumes/m$machine-${disk#*-}"
             cat <<YAML
 ---

@@ -12,6 +12,7 @@ POD = "-l job-name=hansard-load,batch.kubernetes.io/job-completion-index="
 SCENARIO = """
 count = 80
 sockets = 20
+duration = "1m"
 thresholds = ["send.count > 0"]
 rooms = [{ name = "open" }]
 habits = [{ think = "5s", actions = { write = 1 } }]
