@@ -4,7 +4,7 @@ use hansard_domain::ShardId;
 use tokio::time::Instant;
 
 use super::caller::Caller;
-use super::window::Place;
+use super::window::WindowSlot;
 use crate::limits::LINK_CALLS;
 
 /// The number of low bits of a call's id that index its slot. The high bits count how often the slot has been used.
@@ -17,7 +17,7 @@ pub(super) struct Waiting {
     pub(super) deadline: Instant,
     pub(super) caller: Caller,
     /// The call's place in the window, or `None` while it is held back.
-    pub(super) place: Option<Place>,
+    pub(super) place: Option<WindowSlot>,
 }
 
 /// The pending calls of one link, at most [`LINK_CALLS`]. A call's id gives its slot, so no search is needed.

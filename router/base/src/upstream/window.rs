@@ -80,7 +80,7 @@ fn has_share_left(shares: &HashMap<PersonId, usize>, person: &PersonId) -> bool 
 
 /// The place of a call that is in flight.
 #[derive(Debug, Clone, Copy)]
-pub(super) struct Place {
+pub(super) struct WindowSlot {
     pub(super) lane: usize,
     /// The user towards whose share the call counts.
     share_of: Option<PersonId>,
@@ -117,7 +117,7 @@ impl Window {
     }
 
     /// Counts a call as in flight, if it may be sent immediately.
-    pub(super) fn enter(&mut self, lane: usize, person: PersonId) -> Option<Place> {
+    pub(super) fn enter(&mut self, lane: usize, person: PersonId) -> Option<WindowSlot> {
         // This overtakes no call that could be sent, because `next` runs whenever a call completes.
         let entered = &self.lanes[lane];
         let can_send = !entered.held.is_waiting(&person)
@@ -138,7 +138,7 @@ impl Window {
     }
 
     /// Counts a call as no longer in flight.
-    pub(super) fn done(&mut self, Place { lane, share_of }: Place) {
+    pub(super) fn done(&mut self, WindowSlot { lane, share_of }: WindowSlot) {
         if let Some(person) = share_of
             && let Entry::Occupied(mut calls) = self.lanes[lane].shares.entry(person)
         {
@@ -159,7 +159,7 @@ impl Window {
     }
 
     /// Dequeues the next call that may be sent, and counts it as in flight.
-    pub(super) fn next(&mut self) -> Option<(Place, QueuedCall)> {
+    pub(super) fn next(&mut self) -> Option<(WindowSlot, QueuedCall)> {
         if self.held == 0 {
             return None;
         }
@@ -203,7 +203,7 @@ impl Window {
         }
     }
 
-    fn count_in_flight(&mut self, lane: usize, person: PersonId) -> Place {
+    fn count_in_flight(&mut self, lane: usize, person: PersonId) -> WindowSlot {
         let share_of = self.lanes[lane].counts_share_of(person).then_some(person);
         if share_of.is_some() {
             *self.lanes[lane].shares.entry(person).or_default() += 1;
@@ -213,7 +213,7 @@ impl Window {
         }
         self.lanes[lane].in_flight += 1;
         self.in_flight[self.class(lane) as usize] += 1;
-        Place { lane, share_of }
+        WindowSlot { lane, share_of }
     }
 }
 
