@@ -88,8 +88,8 @@ class Namespace:
         return {pod["metadata"]["uid"] for pod in self.get(f"pods {selector}")}
 
     def secrets(self) -> dict[str, Json]:
-        """Returns the data of Hansard's Secrets."""
-        found = self.get("secrets -l app.kubernetes.io/name=hansard")
+        """Returns the data of all Secrets but those in which Helm stores its releases."""
+        found = self.get("secrets -l owner!=helm")
         return {secret["metadata"]["name"]: secret["data"] for secret in found}
 
     def address(self, service: str) -> str:
