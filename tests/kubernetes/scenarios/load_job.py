@@ -41,7 +41,7 @@ def test() -> None:
     assert status == 0 and namespace.get("job/hansard-load")["status"]["succeeded"] == 5
 
     install.helm_upgrade(loadTest=values("10m"))
-    namespace.kubectl("delete job hansard-load --cascade foreground")
+    namespace.kubectl("delete job hansard-load --cascade=foreground")
     helm = install.start_helm(manual(PAGE, "helm test"))
     wait("the run to start", lambda: " of 100 users" in namespace.kubectl(f"logs {POD}0 -c load"))
     namespace.kubectl(f"delete pod {POD}2")
