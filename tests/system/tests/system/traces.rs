@@ -20,6 +20,7 @@ fn is_complete(trace: &[Span], root: &str) -> bool {
         let path: Vec<&Span> = std::iter::successors(Some(leaf), |span| parent(span)).collect();
         let [_, commit, call, attempt, .., top] = path[..] else { return false };
         [&commit.name, &call.name, &attempt.name, &top.name] == ["commit", "call", "attempt", root]
+            && top.parent.is_empty()
             && (leaf.service == "hansard-node" && leaf.instance == call.instance && top.service == "hansard-router")
     };
     let has = |name: &str| trace.iter().any(|span| span.name == name && descends_from_root(span));
