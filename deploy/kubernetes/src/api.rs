@@ -76,7 +76,7 @@ impl Object for Value {
 pub(crate) struct Api {
     client: Client,
     server: String,
-    namespace: String,
+    pub(crate) namespace: String,
 }
 
 impl Api {

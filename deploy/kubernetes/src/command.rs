@@ -4,10 +4,10 @@ use anyhow::Result;
 use chrono::Utc;
 use clap::{Args, Subcommand};
 
-use crate::api::Api;
+use crate::api::{Api, STATEFUL_SETS};
 use crate::restore::Restore;
 use crate::secrets::{self, CertificateArgs, KeyArgs, Origin};
-use crate::{rollout, volumes};
+use crate::{fixed_values, rollout, volumes};
 
 #[derive(Debug, Subcommand)]
 pub enum KubernetesCommand {
@@ -26,6 +26,12 @@ pub struct PrepareArgs {
     /// The names of the nodes' StatefulSets.
     #[arg(long, required = true, value_delimiter = ',', value_name = "NAME,...")]
     stateful_sets: Vec<String>,
+    /// The zone of each of these StatefulSets.
+    #[arg(long, value_delimiter = ',', value_name = "ZONE,...")]
+    zones: Vec<String>,
+    /// The nodes will have no cluster key.
+    #[arg(long)]
+    unencrypted: bool,
     /// The size of each node's volume, such as 50Gi.
     #[arg(long, value_name = "SIZE")]
     storage: String,
@@ -70,6 +76,11 @@ pub async fn run(command: KubernetesCommand) -> Result<()> {
 async fn prepare(api: &Api, args: &PrepareArgs) -> Result<()> {
     let claims = volumes::node_claims(api).await?;
     volumes::check_layout(&args.stateful_sets, &claims)?;
+    for (index, name) in args.stateful_sets.iter().enumerate() {
+        if let Some(set) = api.get(STATEFUL_SETS, name).await? {
+            fixed_values::check(&set, args.zones.get(index).map(String::as_str), args.unencrypted)?;
+        }
+    }
     if let Some(restore) = &args.restore
         && restore.is_due(api, &claims, Utc::now().date_naive()).await?
     {

@@ -15,6 +15,7 @@
 mod api;
 mod authority;
 mod command;
+mod fixed_values;
 mod folder;
 mod progress;
 mod restore;

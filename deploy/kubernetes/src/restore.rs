@@ -94,7 +94,8 @@ impl Restore {
                 break;
             }
             if job.condition("Failed").is_some() {
-                bail!("the restore failed: read `kubectl logs job/{NAME}`, fix the problem, and repeat the command");
+                let logs = format!("kubectl -n {} logs job/{NAME}", api.namespace);
+                bail!("the restore failed: read `{logs}`, fix the problem, and repeat the command");
             }
             progress.wait_for(&format!("the Job {NAME}")).await?;
         }

@@ -6,6 +6,8 @@
 
 {{- $sets := list }}{{ range (fromYaml (include "hansard.sites" .)).all }}{{ $sets = append $sets (print "hansard-node" .suffix) }}{{ end }}
 {{- $flags := list (print "--stateful-sets=" (join "," $sets)) (print "--storage=" $values.nodes.storage) }}
+{{- with $values.zones }}{{ $flags = append $flags (print "--zones=" (join "," .)) }}{{ end }}
+{{- if not (or $values.sealed (contains "HANSARD_CLUSTER_KEY" (toJson $values.nodes))) }}{{ $flags = append $flags "--unencrypted" }}{{ end }}
 {{- $creates := and $values.host $values.jobs.createSecrets }}{{ $certificates := list }}
 {{- if $creates }}
   {{- $names := list $values.host }}

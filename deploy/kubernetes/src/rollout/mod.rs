@@ -73,9 +73,10 @@ async fn replace(api: &Api, expired: BTreeSet<String>) -> Result<()> {
             }
             Action::Evict(pod) => progress.wait_for(&format!("the disruption budget of {}", pod.name())).await?,
             Action::Stop(pod) => bail!(
-                "{0} keeps crashing, so no further node is replaced: read `kubectl logs {0}`, and then correct the \
-                 values or run `helm rollback`",
-                pod.name()
+                "{0} keeps crashing, so no further node is replaced: read `kubectl -n {1} logs {0}`, and then correct \
+                 the values, or roll back to the last good revision in `helm history`",
+                pod.name(),
+                api.namespace
             ),
         }
     }
