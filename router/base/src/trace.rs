@@ -1,9 +1,9 @@
 //! The router's spans for proposals, and the marking of failed requests.
 //!
 //! A span gets only parsed ids and constant reasons. Any other field of a request, and the message of a status, can
-//! contain a user's text.
+//! contain a user's text. A span gets no room id either, because a DM's id can be computed from its users' ids.
 
-use hansard_domain::{RequestId, RoomId};
+use hansard_domain::RequestId;
 use hansard_proto::rpc::Status;
 use hansard_proto::{fields, status};
 use hansard_runtime::telemetry;
@@ -12,14 +12,14 @@ use tracing::field::Empty;
 
 /// Creates the span of a proposal, which lasts over all of its attempts.
 #[inline]
-pub fn proposal(request: Option<&RequestId>, room: Option<&RoomId>) -> Span {
-    tracing::debug_span!("propose", request_id = request.map(display), room = room.map(display), paused_ms = Empty)
+pub fn proposal(request: Option<&RequestId>) -> Span {
+    tracing::debug_span!("propose", request_id = request.map(display), paused_ms = Empty)
 }
 
-/// Records a proposal that the router itself refuses, with those of its ids that are valid.
-pub fn refused(request_id: &str, room: &str, refusal: &Status) {
+/// Records a proposal that the router itself refuses, with its request id if that is valid.
+pub fn refused(request_id: &str, refusal: &Status) {
     if telemetry::is_tracing() {
-        fail(&proposal(fields::request(request_id).ok().as_ref(), fields::room(room).ok().as_ref()), refusal);
+        fail(&proposal(fields::request(request_id).ok().as_ref()), refusal);
     }
 }
 

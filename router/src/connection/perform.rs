@@ -337,7 +337,7 @@ impl Performer {
     /// Queues a proposal, in the order in which the client sent it.
     fn propose(&mut self, proposal: Proposal, spelling: Spelling) {
         let (Some(who), Some(pace)) = (&self.principal, &self.pace) else { return };
-        let span = trace::proposal(Some(&proposal.request), Some(&proposal.room));
+        let span = trace::proposal(Some(&proposal.request));
         if let Some(wait) = self.connection.edge.paced(who, pace, &proposal.action) {
             span.record("paused_ms", wait.as_secs_f64() * 1e3);
             self.paused = self.paused.max(Some(Instant::now() + wait));

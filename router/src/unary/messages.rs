@@ -48,7 +48,7 @@ impl Serve for v1::SendMessageRequest {
         };
         let mut proposal = proposals::send(&send).map_err(|fault| {
             let refusal = fault.into_status();
-            hansard_router_base::trace::refused(&send.request_id, &send.room, &refusal);
+            hansard_router_base::trace::refused(&send.request_id, &refusal);
             Fault::Router(refusal)
         })?;
         let (also_in_room, attachment_bytes) =

@@ -189,11 +189,7 @@ impl Upstream {
         first: Option<FailedAttempt>,
     ) -> Result<Committed, Status> {
         let target = Target::Room(proposal.room);
-        let span = if first.is_some() {
-            Span::current()
-        } else {
-            trace::proposal(Some(&proposal.request), Some(&proposal.room))
-        };
+        let span = if first.is_some() { Span::current() } else { trace::proposal(Some(&proposal.request)) };
         proposal.request = self.request_as_sent(proposal.request);
         let response = self.call_permitted(Some(who), target, Call::Propose(proposal.into_wire()), first);
         let response = response.instrument(span.clone()).await;

@@ -197,7 +197,7 @@ fn refuse_call(id: u64, status: Status, out: &mut Vec<Effect>) {
 fn refused(request_id: &str, room: &str, fault: Fault, out: &mut Vec<Effect>) {
     let status = fault.into_status();
     if !request_id.is_empty() {
-        trace::refused(request_id, room, &status);
+        trace::refused(request_id, &status);
     }
     out.push(Effect::Refused(status.clone()));
     let (request_id, request_id_as_sent) = spelling::fields(request_id);

@@ -76,8 +76,7 @@ async fn refusals_have_their_reason_and_ids(collector: &Collector, cluster: &Clu
             let request = request_id();
             let refusal = reason(&stranger.send_with(&request, room, text).await.unwrap_err().status.unwrap());
             let (_, trace) = find_trace(collector, ("request_id", &request), spans).await;
-            let propose = span(&trace, "propose");
-            assert_eq!((propose.error.as_ref(), &propose.attributes["room"][..]), (Some(&refusal), room));
+            assert_eq!(span(&trace, "propose").error, Some(refusal));
         }
     }
     let settings = ["--otlp-endpoint", &collector.url, "--otlp-signals", "traces,logs", "--log", "info,hansard=debug"];
@@ -87,7 +86,7 @@ async fn refusals_have_their_reason_and_ids(collector: &Collector, cluster: &Clu
     for refusal in [send(TEXT), send(&too_long)] {
         let (id, trace) = find_trace(collector, ("error.type", &refusal), &["http", "propose"]).await;
         assert_eq!(span(&trace, "http").error.as_ref(), Some(&refusal));
-        assert_eq!(span(&trace, "propose").attributes["room"], room);
+        assert!(span(&trace, "propose").attributes.contains_key("request_id"));
         let is_logged = || collector.received().logs.iter().any(|log| HEXLOWER.encode(&log.trace_id) == id);
         eventually("a log record has the trace id", is_logged).await;
     }
@@ -137,7 +136,9 @@ async fn telemetry_tells_slow_disks_refusals_and_unknown_outcomes_apart() {
     }
 
     let everything = String::from_utf8_lossy(&collector.received().bytes).into_owned();
-    assert!(everything.contains(&room) && !everything.contains(TEXT));
+    assert!(everything.contains("request_id") && !everything.contains(TEXT));
+    let names_room = |span: &Span| span.attributes.values().any(|value| value.contains(&room));
+    assert!(!collector.received().traces.values().flatten().any(names_room));
     // Every JWT starts like this.
     assert!(!everything.contains("eyJhbG") && !everything.contains("eyJ0eX"));
 }
