@@ -53,7 +53,7 @@ pub const LEVELS: &[Level] = &[
              declared lost; backups of reachable shards; restores that keep offices and homes; \
                   offboarding; second factors; former groups and zones in information barriers; holds on \
                   groups; recorded webhook URLs and link fetches; authors of imported topics; sponsored guests; e-mailed \
-                  invitations; rooms that follow groups; comments in policies",
+                  invitations; rooms that follow groups; comments in policies; repair and withdrawal of imports",
     },
     // The next level goes here. Its features either say `since 6` in their table, or check the current level.
 ];
@@ -183,6 +183,9 @@ pub const IMPORTS: u64 = 4;
 
 /// The first level at which an imported name or topic belongs only to the author that the export names.
 pub const IMPORTED_LABELS: u64 = 5;
+
+/// The first level at which a later import follows changes of members and accounts, and an import can be withdrawn.
+pub const IMPORT_REPAIRS: u64 = 5;
 
 /// The first level at which the audit log records a webhook's full URL, and indexes its deliveries by message.
 pub const HOOK_AUDIT: u64 = 5;

@@ -15,6 +15,7 @@ use crate::proposal::batch::Batch;
 use crate::proposal::command::{Action, Command};
 use crate::proposal::outcome::Outcome;
 use crate::rules::authorize::{Facts, authorize};
+use crate::rules::import::provenance_for;
 use crate::rules::meeting::Meeting;
 use crate::rules::rule_id::{COUNTED_REFUSAL, RuleId};
 use crate::stage::updates::RoomUpdates;
@@ -278,6 +279,7 @@ fn reauthorize(
         meeting: Meeting::from_rule(command.rule),
         policy: command.policy,
         redacts: command.rule == RuleId::OperatorsRedact.number(),
+        provenance: provenance_for(&command.action, stage.room(room), |key| stage.get(Table::Imported, key))?,
     };
     Ok(match authorize(command.actor, &command.action, &facts) {
         // The proposer refused this command without consulting the policy. If the room's rules now allow it, it must be

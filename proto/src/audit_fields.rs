@@ -64,6 +64,7 @@ pub fn audit_event_filter(request: &v1::ListDeedsRequest) -> Checked<RecordFilte
             Kind::GuestEndSet,
             Kind::ImportRequested,
             Kind::ImportEnded,
+            Kind::UserMatched,
         ];
         let found =
             AuditAction::EXAMPLES.iter().map(AuditAction::kind).chain(other_kinds).find(|kind| kind.name() == name);

@@ -24,6 +24,8 @@ pub struct Conversation {
     pub creator: Option<Author>,
     /// The topic in `labels`, divided by author.
     pub topics: Vec<Topic>,
+    pub adds_late_members: bool,
+    pub removed_members: Vec<PersonId>,
 }
 
 #[derive(Clone, Debug)]
@@ -79,6 +81,8 @@ pub enum ItemKind {
     Reaction { message: RequestId },
     Pin { message: RequestId },
     Archive,
+    Deletion { is_moved: bool },
+    Files { message: RequestId },
 }
 
 pub fn conversation(request: &v1::ImportRoomRequest) -> Checked<Conversation> {
@@ -118,7 +122,19 @@ pub fn conversation(request: &v1::ImportRoomRequest) -> Checked<Conversation> {
     }
     let created_us = request.created.as_ref().map(|created| convert::micros("created", created)).transpose();
     let created_us = created_us.map_err(|_| invalid("created", "`created` is not a valid time"))?;
-    Ok(Conversation { visibility, labels, participants, created_us, creator, topics })
+    at_most("removed_members", request.removed_members.len(), MAX_PER_REQUEST)?;
+    let removed_members = request.removed_members.iter().map(|id| fields::person("removed_members", id));
+    let (removed_members, adds_late_members) = (removed_members.collect::<Checked<_>>()?, request.add_late_members);
+    Ok(Conversation {
+        visibility,
+        labels,
+        participants,
+        created_us,
+        creator,
+        topics,
+        adds_late_members,
+        removed_members,
+    })
 }
 
 fn author(name: &str, author: &v1::ImportedAuthor) -> Checked<Author> {
@@ -153,14 +169,21 @@ fn item(item: &v1::ImportItem) -> Checked<Item> {
         Ok(v1::ImportItemKind::Reaction) => ItemKind::Reaction { message: target()? },
         Ok(v1::ImportItemKind::Pin) => ItemKind::Pin { message: target()? },
         Ok(v1::ImportItemKind::Archive) => ItemKind::Archive,
-        _ => return Err(invalid("items.kind", "`items.kind` must be a message, a reaction, a pin or an archive")),
+        Ok(v1::ImportItemKind::Deletion) => ItemKind::Deletion { is_moved: false },
+        Ok(v1::ImportItemKind::Moved) => ItemKind::Deletion { is_moved: true },
+        Ok(v1::ImportItemKind::Files) => ItemKind::Files { message: target()? },
+        _ => return Err(invalid("items.kind", "`items.kind` must be one of the values of ImportItemKind")),
     };
     let is_message = matches!(kind, ItemKind::Message { .. });
-    at_most("items.files", item.files.len(), if is_message { MAX_FILES } else { 0 })?;
+    let has_files = is_message || matches!(kind, ItemKind::Files { .. });
+    at_most("items.files", item.files.len(), if has_files { MAX_FILES } else { 0 })?;
     Ok(Item {
         id: item_id("items.id", &item.id)?,
         kind,
-        author: fields::person("items.author", &item.author)?,
+        author: match kind {
+            ItemKind::Deletion { .. } => PersonId::SYSTEM,
+            _ => fields::person("items.author", &item.author)?,
+        },
         source_author: source_id("items.source_author", &item.source_author)?,
         source_id: source_id("items.source_id", &item.source_id)?,
         time_us: item.time_us,

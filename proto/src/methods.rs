@@ -240,6 +240,12 @@ macro_rules! with_methods {
             ImportRoomRequest: Operate, Small, Router;
             ImportItemsRequest: Operate, Small, Router;
             EndImportRequest: Operate, Small, Router;
+            GetUserMatchesRequest: Operate, List, Meta;
+            MatchUsersRequest: Operate, Small, Router;
+            PreviewImportRoomRequest: Operate, LongList, Router;
+            ListImportedMessagesRequest: Operate, LongList, Room;
+            RequestWithdrawalRequest: Operate, Small, Router;
+            WithdrawImportRequest: Operate, Small, Router;
         }
     };
 }
@@ -277,7 +283,8 @@ impl crate::cluster::v1::node_call::Call {
             | Self::Quarantine(_)
             | Self::ClaimConversation(_)
             | Self::ImportRoom(_)
-            | Self::ImportItems(_) => true,
+            | Self::ImportItems(_)
+            | Self::WithdrawImport(_) => true,
             _ => false,
         }
     }

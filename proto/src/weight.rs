@@ -85,7 +85,7 @@ pub fn response_kib(call: &Call) -> u32 {
             all.min(MAX_RESPONSE_KIB)
         }
         // These responses list a reason for each member, item or file at most, and a request fits in a frame.
-        Call::ImportRoom(_) | Call::ImportItems(_) => 32,
+        Call::ImportRoom(_) | Call::ImportItems(_) | Call::PreviewImportRoom(_) | Call::WithdrawImport(_) => 32,
         Call::ScanRooms(_)
         | Call::ScanMembers(_)
         | Call::ReadUnread(_)

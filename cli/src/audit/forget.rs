@@ -43,29 +43,41 @@ pub(super) async fn run(options: &ConnectArgs, repeat: &RetryArgs, args: ForgetA
     let client = options.connect().await?;
     let person = person_id(&client, &person).await?;
     // All steps share one request id, so repeating the command with that id returns the original responses.
-    let client = client.with_request_id(repeat.request_id.unwrap_or_else(RequestId::fresh));
-    let mut request = ErasePersonRequest { person, ground, case, ..ErasePersonRequest::default() };
+    let request_id = repeat.request_id.unwrap_or_else(RequestId::fresh);
     let mut rooms: BTreeMap<String, EraseMessagesResponse> = BTreeMap::new();
-    let mut bots = BTreeSet::new();
-    let (avatar_held, transferred) = loop {
-        let step = client.erase_person(request.clone()).await?;
-        if let Some(result) =
-            step.done.filter(|result| step.bot.is_empty() || result.erased > 0 || has_retained_messages(result))
-        {
-            accumulate(rooms.entry(step.room).or_default(), result);
+    let (mut bots, mut transferred, mut avatar_held) = (BTreeSet::new(), Vec::new(), false);
+    let mut accounts = vec![(person, client.with_request_id(request_id))];
+    while let Some((person, client)) = accounts.pop() {
+        let mut request =
+            ErasePersonRequest { person, ground: ground.clone(), case: case.clone(), ..Default::default() };
+        let last = loop {
+            let mut step = client.erase_person(request.clone()).await?;
+            if let Some(result) = step
+                .done
+                .take()
+                .filter(|result| step.bot.is_empty() || result.erased > 0 || has_retained_messages(result))
+            {
+                accumulate(rooms.entry(step.room.clone()).or_default(), result);
+            }
+            bots.extend(Some(step.bot.clone()).filter(|bot| !bot.is_empty()));
+            if step.next_page_token.is_empty() {
+                break step;
+            }
+            request.page_token = step.next_page_token;
+        };
+        avatar_held |= last.face_held;
+        transferred.extend(last.transferred_bots);
+        // Imported history keeps the account that it was first filed under.
+        for account in last.imported_accounts {
+            let id = hansard_domain::RequestId::from_parts(&[request_id.to_string().as_bytes(), account.as_bytes()]);
+            accounts.push((account, client.with_request_id(id.to_string().parse()?)));
         }
-        if !step.bot.is_empty() {
-            bots.insert(step.bot);
-        }
-        request.page_token = step.next_page_token;
-        if request.page_token.is_empty() {
-            break (step.face_held, step.transferred_bots);
-        }
-    };
-    let person = request.person.parse()?;
-    let is_internal =
-        |room: RoomId| [RoomId::of_profile(person), RoomId::of_first_level(person, room.slot())].contains(&room);
-    rooms.retain(|room, result| !room.parse().is_ok_and(is_internal) || *result != EraseMessagesResponse::default());
+        let person = request.person.parse()?;
+        let is_internal =
+            |room: RoomId| [RoomId::of_profile(person), RoomId::of_first_level(person, room.slot())].contains(&room);
+        rooms
+            .retain(|room, result| !room.parse().is_ok_and(is_internal) || *result != EraseMessagesResponse::default());
+    }
     for (room, result) in &rooms {
         if options.output == Output::Json {
             let approval = result.act.as_ref().map(|approval| &approval.id);

@@ -245,6 +245,7 @@ async fn list(client: &hansard_client::Client, options: &ConnectArgs, approvals:
             }
             None if let Some(change) = &approval.set_shard => super::shards::describe_request(change),
             None if !approval.remove_office.is_empty() => format!("remove office {}", approval.remove_office),
+            None if approval.withdraw_import != 0 => format!("withdraw import {}", approval.withdraw_import),
             None if let Some(lost) = &approval.lost_shard => super::failover::describe_loss(lost),
             None => match (&approval.rescue, &approval.import_manifest) {
                 (Some(failover), _) => super::failover::describe_request(failover),

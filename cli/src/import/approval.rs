@@ -20,7 +20,10 @@ pub(super) async fn request(options: &ConnectArgs, args: &ExportArgs, retry: &Re
     show(&client, options.output, std::slice::from_ref(&import)).await?;
     review.match_lines().iter().for_each(|line| eprintln!("{line}"));
     report::unusable_lines(&unusable_records).iter().for_each(|line| eprintln!("{line}"));
-    let wider = access_changes.iter().filter(|it| it.is_wider).map(|it| format!("{} {}", it.name, it.description));
+    let wider = access_changes
+        .iter()
+        .filter(|it| it.is_wider || it.is_correction)
+        .map(|it| format!("{} {}", it.name, it.description));
     for warning in
         wider.chain(report::loss_warnings(&left_out)).chain(missing_files_warning(source, missing_files, args))
     {
@@ -54,6 +57,7 @@ async fn show(client: &Client, output: Output, imports: &[Import]) -> Result<()>
     let rows = imports.iter().map(|import| {
         let manifest = import.manifest.clone().unwrap_or_default();
         let state = match import.state() {
+            _ if import.withdrawn.is_some() => format!("withdrawal approved {}", render::time_cell(import.withdrawn)),
             ImportState::Requested => "awaiting approval".to_owned(),
             ImportState::Approved => {
                 format!("approved by {}, until {}", names.show(&import.approved_by), render::time_cell(import.expires))

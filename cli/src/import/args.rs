@@ -32,7 +32,7 @@ pub(super) enum ImportCommand {
     Check(CheckArgs),
     /// Download the files that a Slack export links to.
     ///
-    /// Do this before the import, because a message that was imported without its files does not get them later. Files
+    /// Do this before the import, because a later import can only add a message's files in a reply. Files
     /// that the directory already has are skipped, unless they differ from the size or type that the export states.
     /// Exits with status 1 if a file could not be downloaded.
     Fetch(FetchArgs),
@@ -61,6 +61,17 @@ pub(super) enum ImportCommand {
         #[command(flatten)]
         retry: RetryArgs,
     },
+    /// Remove what an import has added. Requires approval by a second operator.
+    ///
+    /// The first run requests the approval. After that, the command erases the import's messages, reactions and files,
+    /// and ends the memberships that it made. Messages under a legal hold or a minimum retention period are only hidden
+    /// from users; the command then exits with status 3. Run it again to erase them when that has ended.
+    Withdraw {
+        /// The import's number, as shown by `hansard import list`.
+        number: u64,
+        #[command(flatten)]
+        retry: RetryArgs,
+    },
 }
 
 /// The options that decide what is imported. They must be the same for the request and the run.
@@ -80,6 +91,10 @@ pub(super) struct ExportArgs {
     /// Import public channels as private rooms, which only their members can read.
     #[arg(long)]
     pub(super) private: bool,
+    /// Create an account for each employee who has none. The first sign-in with the same verified e-mail address claims
+    /// it, with its history.
+    #[arg(long)]
+    pub(super) create_accounts: bool,
     /// A name for the installation that made the export. Exports with the same name fill the same rooms [default:
     /// Slack's team id, or `mattermost`].
     #[arg(long, value_name = "NAME")]
@@ -101,6 +116,7 @@ impl ExportArgs {
             files: self.files.clone(),
             overrides: read_overrides(self.map.as_deref())?,
             private: self.private,
+            create_accounts: self.create_accounts,
             workspace: self.workspace.clone(),
             max_file_bytes: self.max_file_bytes,
         })
@@ -123,6 +139,9 @@ impl ExportArgs {
         }
         if self.private {
             line += " --private";
+        }
+        if self.create_accounts {
+            line += " --create-accounts";
         }
         line
     }

@@ -34,7 +34,7 @@ pub(super) fn missing_files_warning(source: &str, missing: u64, args: &ExportArg
     } else {
         "Make the export again with its attachments.".to_owned()
     };
-    (missing > 0).then(|| format!("Missing files: {missing}. A message does not get its files later. {remedy}"))
+    (missing > 0).then(|| format!("Missing files: {missing}. A later import can only add them in replies. {remedy}"))
 }
 
 fn print_findings(findings: &Findings, args: &ExportArgs) -> Result<()> {
@@ -54,12 +54,16 @@ fn print_findings(findings: &Findings, args: &ExportArgs) -> Result<()> {
         report::print_rooms_without_members(&review.rooms_without_members)?;
     }
     let rows = findings.access_changes.iter().map(|change| {
-        let access = if change.is_wider { "WIDER" } else { "narrower" };
+        let access = match (change.is_wider, change.is_correction) {
+            (true, _) => "WIDER",
+            (false, true) => "corrected",
+            (false, false) => "narrower",
+        };
         vec![access.to_owned(), change.name.clone(), change.description.clone()]
     });
     report::print_section("Changes of access", &["access", "name", "change"], rows.collect())?;
     let refusals = findings.expected_refusals.iter().flatten();
-    let rows = refusals.map(|it| vec![it.room.clone(), it.reason.to_owned(), it.description.clone()]);
+    let rows = refusals.map(|it| vec![it.room.clone(), it.reason.clone(), it.description.clone()]);
     report::print_section("Expected refusals", &["room", "reason", "explanation"], rows.collect())?;
     report::print_left_out(&findings.left_out)?;
     report::print_unusable(&findings.unusable_records)?;
@@ -76,8 +80,8 @@ fn print_findings(findings: &Findings, args: &ExportArgs) -> Result<()> {
     }
     if !unmatched.is_empty() {
         notes.push(
-            "Create the accounts of unmatched users before the import, or assign accounts with --map. History is \
-             not reassigned later."
+            "Create the accounts of unmatched users before the import, pass --create-accounts, or assign accounts with \
+             --map. Otherwise they get their history only with a later import."
                 .to_owned(),
         );
     }
@@ -111,8 +115,12 @@ fn summary(findings: &Findings) -> Vec<(&'static str, String)> {
     }
     if let (Some(matched), Some(unmatched)) = (&findings.matched_users, &findings.unmatched_users) {
         let locked = unmatched.iter().filter(|user| user.gets_locked_account).count();
+        let new = match matched.iter().filter(|user| user.gets_new_account).count() {
+            0 => String::new(),
+            count => format!(" (new accounts: {count})"),
+        };
         let (matched, unmatched) = (matched.len(), unmatched.len());
-        lines.push(("Users", format!("{matched} matched, {unmatched} unmatched (locked accounts: {locked})")));
+        lines.push(("Users", format!("{matched} matched{new}, {unmatched} unmatched (locked accounts: {locked})")));
     }
     lines.extend(findings.mapping_sha256.clone().map(|hash| ("Mapping", hash)));
     lines.extend(findings.erased_by_retention.map(|erased| match erased {

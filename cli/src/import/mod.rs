@@ -6,6 +6,7 @@ mod check;
 mod fetch;
 mod report;
 mod run;
+mod withdraw;
 
 use anyhow::Result;
 
@@ -23,6 +24,7 @@ pub(crate) async fn run(args: ImportArgs) -> Result<Exit> {
         ImportCommand::Run(args) => run::run(options, &args).await?,
         ImportCommand::List => approval::list(options).await?,
         ImportCommand::Cancel { number, retry } => approval::cancel(options, number, &retry).await?,
+        ImportCommand::Withdraw { number, retry } => return withdraw::run(options, number, &retry).await,
     }
     Ok(Exit::Ok)
 }

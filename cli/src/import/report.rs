@@ -38,7 +38,24 @@ pub(super) fn print_report(report: &Report, output: Output) -> Result<()> {
     });
     print_section("Refused by the cluster", &["room", "what", "count", "reason"], rows.collect())?;
     let rows = report.blocked_rooms.iter().map(|blocked| vec![blocked.room.clone(), blocked.advice.clone()]);
-    print_section("Rooms that get no history until their access is corrected", &["room", "what to do"], rows.collect())
+    print_section(
+        "Rooms that get no history until their access is corrected",
+        &["room", "what to do"],
+        rows.collect(),
+    )?;
+    let corrections = [
+        (report.removed_members, "members were removed, because the export no longer lists them"),
+        (report.deleted_messages, "messages were deleted, because the export no longer has them"),
+        (report.moved_messages, "messages were moved from the direct message of an earlier account"),
+        (
+            report.messages_of_other_accounts,
+            "messages keep the account of an earlier import as their author; to change that, withdraw that import, and \
+             import again",
+        ),
+    ];
+    let rows = corrections.iter().filter(|(count, _)| *count > 0);
+    let rows = rows.map(|(count, what)| vec![count.to_string(), (*what).to_owned()]);
+    print_section("Differences from earlier imports", &["count", "what"], rows.collect())
 }
 
 /// Describes the unusable records below a heading, if there are any.

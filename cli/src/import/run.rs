@@ -15,7 +15,9 @@ pub(super) async fn run(options: &ConnectArgs, args: &RunArgs) -> Result<()> {
     match run::run(&client, &input, home, &args.export.command_line("request")).await? {
         Outcome::AlreadyFinished(report, ended) if options.output == Output::Table => {
             let (number, time) = (report.import, render::time_cell(ended));
-            print::line(&format!("Import {number} of this export finished {time}. Nothing was added."))
+            print::line(&format!("Import {number} of this export finished {time}. Nothing was added."))?;
+            eprintln!("To repair it with other accounts or more files, run: {}", args.export.command_line("request"));
+            Ok(())
         }
         Outcome::AlreadyFinished(report, _) | Outcome::Finished(report) => print_report(&report, options.output),
         Outcome::Incomplete(report, error) => {

@@ -24,6 +24,9 @@ pub struct MembershipPeriod {
     /// history.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub reads_from_seq: Option<u64>,
+    /// The last seq that the user could read from before joining, if an import added them to a room that was in use.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub reads_to_seq: Option<u64>,
 }
 
 impl MembershipPeriod {
@@ -152,6 +155,7 @@ impl Members {
         }
         let reads_all = step.rule == RuleId::MembersBranch.number() || step.is_imported();
         let from_start = (step.seq > 1 && reads_all).then_some(1);
+        let reads_to_seq = step.target_seq.filter(|_| step.is_imported());
         let shared_from = self.shared_from.filter(|_| step.rule == RuleId::ReadsSharedHistory.number());
         self.periods.push(MembershipPeriod {
             person: person.to_owned(),
@@ -161,6 +165,7 @@ impl Members {
             to_seq: None,
             to: None,
             reads_from_seq: shared_from.or(from_start),
+            reads_to_seq,
         });
     }
 

@@ -129,10 +129,11 @@ pub struct Directory {
 
 impl Directory {
     /// The kinds of the entries that [`Directory::take`] does not ignore.
-    pub const KINDS: [Kind; 7] = [
+    pub const KINDS: [Kind; 8] = [
         Kind::PersonEnrolled,
         Kind::AccountCreated,
         Kind::AccountImported,
+        Kind::UserMatched,
         Kind::AccountChanged,
         Kind::CredentialCreated,
         Kind::InvitationAccepted,
@@ -162,6 +163,13 @@ impl Directory {
             }
             AccountAction::Import(ImportAction::AddUser { person, source_id, name, .. }) => {
                 self.change(person, Some(&source_id), &Attributes::default().with(Attribute::Name, &name), time_us);
+            }
+            AccountAction::Import(ImportAction::MatchUser { imported_user, person, .. }) => {
+                // A wrong match can be corrected, so only the latest one counts.
+                self.aliases.remove(&imported_user);
+                if self.accounts.contains_key(&imported_user) {
+                    self.add_alias(imported_user, person);
+                }
             }
             AccountAction::ChangeAccount { person, changes, .. } => self.change(person, None, &changes, time_us),
             AccountAction::MakeCredential { id, kind: CredentialKind::Invitation, attributes, .. } => {

@@ -156,6 +156,8 @@ fn actions() -> Vec<(&'static str, Action, Content, Facts<'static>)> {
         ),
         ("unlink the group", Action::UnlinkGroup { room: ROOM }, none(), nothing),
         ("add by group", Action::AddByGroup { room: ROOM, person: OTHER, link_seq: 2, synced_us: 0 }, none(), nothing),
+        ("withdraw items", Action::WithdrawItems { room: ROOM }, Content { gone: Some("2".into()), ..none() }, nothing),
+        ("withdraw a room", Action::WithdrawRoom { room: ROOM }, none(), nothing),
         (
             "remove by group",
             Action::RemoveByGroup { room: ROOM, person: OTHER, link_seq: 2, synced_us: 0 },
@@ -254,6 +256,10 @@ fn import_actions() -> Vec<(&'static str, Action, Content, Facts<'static>)> {
         ("import a pin", Action::ImportPin { room, item }, none()),
         ("import a topic", Action::ImportTopic { room }, Content { topic: Some("x".into()), ..none() }),
         ("import an archived state", Action::ImportArchive { room }, none()),
+        ("import a late member", Action::ImportLateMember { room, role: Role::Member, reads_all: false }, none()),
+        ("import a removal", Action::ImportRemoval { room }, none()),
+        ("import a deletion", Action::ImportDeletion { room, item, is_moved: false }, none()),
+        ("import a private state", Action::ImportPrivate { room }, none()),
     ];
     let claim = Claim { source: "slack".into(), import: 1, ..Claim::default() };
     let operator = Facts { operator: true, ..Facts::default() };
@@ -336,7 +342,7 @@ fn import_permit_is_given_only_for_import_actions_with_a_claim() {
             |level, actor, content: &Content| decide_import(level, 3, actor, &action, content).map(|it| it.rule());
         let is_witnessed = matches!(action, Action::BeginImport { .. });
         let expected = if is_witnessed { RuleId::OperatorsOperate } else { RuleId::OperatorsImport };
-        let level = if matches!(action, Action::ImportTopic { .. }) { 5 } else { IMPORTS };
+        let level = action.level().max(IMPORTS);
         assert_eq!(rule(level, ACTOR, &content), Ok(expected), "{name}");
         assert_eq!(rule(level - 1, ACTOR, &content), Err(Refusal::LevelTooLow), "{name}");
         assert_eq!(rule(level, PersonId::SYSTEM, &content), Err(Refusal::NotAllowed), "{name}");

@@ -338,6 +338,8 @@ kinds! {
     ImportEnded = 217, "import_ended";
     /// An import created a locked account for an author who has no account.
     AccountImported = 218, "account_imported";
+    /// An import assigned a user of the other messenger to an account, or to none.
+    UserMatched = 219, "user_matched";
 }
 
 impl Kind {

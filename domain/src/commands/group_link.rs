@@ -65,7 +65,7 @@ pub(super) fn follow(
     if matches!(allowed.command.action, Action::RemoveByGroup { .. }) {
         return Ok(remove::apply(stage, allowed, room, subject));
     }
-    let role = join::role_on_entry(stage, room, subject);
+    let role = join::role_on_entry(stage, room, subject)?;
     let draft = Draft { person: Some(subject.person()), role: Some(role), ..Draft::default() };
     let done = add_entry(stage, allowed, Kind::Invited, room, draft);
     join::admit(stage, allowed, room, subject, role);

@@ -3,6 +3,9 @@
 //! The commands store no deduplication rows. [`Table::Imported`] recognises an item whichever user it is mapped to, and
 //! the other commands are idempotent. A refusal leaves no trace, because its actor has not requested anything.
 
+mod repair;
+pub(super) mod withdrawal;
+
 use super::{
     Allowed, Done, Draft, add_entry, create_room, edit, join, pin, react, reply, review, room_settings, send, topic,
 };
@@ -75,6 +78,11 @@ impl Import<'_> {
             Action::BeginImport { .. } => return self.begin(stage, state),
             _ if !self.has_begun(stage, state)? => Done::Refused(Refusal::NotImported),
             Action::ImportMember { role, .. } => self.member(stage, role),
+            Action::ImportLateMember { role, reads_all, .. } => self.late_member(stage, role, reads_all)?,
+            // These entries have no original time, and their actor has written nothing with them.
+            Action::ImportRemoval { .. } => return Ok(self.removal(stage)),
+            Action::ImportDeletion { item, is_moved, .. } => return self.deletion(stage, item, is_moved),
+            Action::ImportPrivate { .. } => return Ok(self.make_private(stage)),
             Action::ImportMessage { parent, .. } => self.message(stage, parent)?,
             Action::ImportEdit { item, .. } => self.edit(stage, item)?,
             Action::ImportReaction { item, .. } | Action::ImportPin { item, .. } => self.annotate(stage, item)?,
@@ -153,6 +161,7 @@ impl Import<'_> {
         if let Some(SeqRow { seq }) = self.get(stage, key)? {
             return Ok(self.present(seq));
         }
+        withdrawal::undo(stage, self.room)?;
         let done = add_entry(stage, &self.allowed, Kind::Imported, self.room, Draft::default());
         let seq = stage.room_mut(self.room).head;
         self.put(stage, key, &SeqRow { seq });

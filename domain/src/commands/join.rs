@@ -2,33 +2,46 @@
 
 use super::{Allowed, Done, Draft, add_entry, hide, invite, list};
 use crate::base::kind::Kind;
-use crate::level::TWO_PERSON_RULE;
+use crate::level::{IMPORT_REPAIRS, TWO_PERSON_RULE};
+use crate::model::import::ImportKey;
 use crate::model::member::Member;
 use crate::model::room::{Role, Visibility};
 use crate::rules::rule_id::RuleId;
 use crate::stage::{MemberAt, RoomAt, Stage};
+use crate::store::dyn_rows::ReadFailed;
+use crate::store::rows::Table;
 
-pub(super) fn apply(stage: &mut Stage<'_>, allowed: &Allowed<'_>, room: RoomAt, actor: MemberAt) -> Done {
+pub(super) fn apply(
+    stage: &mut Stage<'_>,
+    allowed: &Allowed<'_>,
+    room: RoomAt,
+    actor: MemberAt,
+) -> Result<Done, ReadFailed> {
     if stage.member(actor).is_some_and(Member::is_current) {
-        return hide::undo(stage, allowed, room, actor);
+        return Ok(hide::undo(stage, allowed, room, actor));
     }
-    let role = role_on_entry(stage, room, actor);
+    let role = role_on_entry(stage, room, actor)?;
     let draft = Draft { role: Some(role), ..Draft::default() };
     let done = add_entry(stage, allowed, Kind::Joined, room, draft);
     admit(stage, allowed, room, actor, role);
-    done
+    Ok(done)
 }
 
 /// Returns the role of a user who joins a room, or whom its group adds.
-pub(super) fn role_on_entry(stage: &Stage<'_>, room: RoomAt, user: MemberAt) -> Role {
-    match stage.member(user) {
-        // A room needs an owner, so the first user to join an empty room becomes one.
-        _ if stage.room(room).is_some_and(|room| room.members == 0) => Role::Owner,
+pub(super) fn role_on_entry(stage: &Stage<'_>, room: RoomAt, user: MemberAt) -> Result<Role, ReadFailed> {
+    let is_empty = stage.room(room).is_some_and(|room| room.members == 0);
+    let is_imported = is_empty
+        && stage.warm.head.level >= IMPORT_REPAIRS
+        && stage.get(Table::Imported, &ImportKey::Room.of(room.id()))?.is_some();
+    Ok(match stage.member(user) {
+        // A room needs an owner, so the first user to join an empty room becomes one. An import gives no user such
+        // power over the history of others.
+        _ if is_empty && !is_imported => Role::Owner,
         Some(Member { invited: Some(role), .. }) => *role,
         // A guest who leaves and rejoins is still a guest.
         Some(member) if member.role == Role::Guest => Role::Guest,
         _ => Role::Member,
-    }
+    })
 }
 
 /// Adds a member as of the room's newest entry. The member can read the history of a public room, or the shared history

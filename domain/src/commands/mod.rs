@@ -141,7 +141,7 @@ pub(crate) fn apply(stage: &mut Stage<'_>, allowed: &Allowed<'_>, loaded: Option
         (Action::Unreact { target, .. }, _) => react::remove(stage, allowed, room, target),
         (Action::Pin { target, .. }, _) => pin::add(stage, allowed, room, target),
         (Action::Unpin { target, .. }, _) => pin::remove(stage, allowed, room, target),
-        (Action::Join { .. }, _) => Ok(join::apply(stage, allowed, room, actor)),
+        (Action::Join { .. }, _) => join::apply(stage, allowed, room, actor),
         (Action::Leave { .. }, _) => Ok(leave::apply(stage, allowed, room, actor)),
         (Action::Invite { role, .. }, Some(subject)) => invite::apply(stage, allowed, room, subject, role),
         (Action::Remove { .. }, Some(subject)) => Ok(remove::apply(stage, allowed, room, subject)),
@@ -195,6 +195,8 @@ pub(crate) fn apply(stage: &mut Stage<'_>, allowed: &Allowed<'_>, loaded: Option
         (Action::Erase { holds, changed, .. } | Action::Expire { holds, changed, .. }, _) => {
             erase::apply(stage, allowed, room, (holds, changed))
         }
+        (Action::WithdrawItems { .. }, _) => import::withdrawal::items(stage, allowed, room),
+        (Action::WithdrawRoom { .. }, _) => import::withdrawal::room(stage, allowed, room),
         (Action::JudgeFile { target, .. }, _) => file_verdict::apply(stage, allowed, room, target),
         (Action::SendLinks { target, version, policy, .. }, _) => {
             link_preview::send(stage, allowed, room, (target, version), policy)

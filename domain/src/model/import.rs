@@ -94,6 +94,26 @@ impl Row for ImportedRoom {}
 impl Row for ImportedItem {}
 impl Row for AuthorSpan {}
 
+/// Whether a room's history was imported.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
+pub enum Provenance {
+    #[default]
+    Native,
+    Imported,
+    Withdrawn,
+}
+
+impl Provenance {
+    /// Looks a room up with `get`, which reads a row of [`crate::Table::Imported`].
+    pub(crate) fn of<T, E>(room: RoomId, get: impl Fn(&[u8]) -> Result<Option<T>, E>) -> Result<Self, E> {
+        Ok(match get(&ImportKey::Room.of(room))? {
+            None => Self::Native,
+            Some(_) if get(&ImportKey::Withdrawn.of(room))?.is_some() => Self::Withdrawn,
+            Some(_) => Self::Imported,
+        })
+    }
+}
+
 /// Identifies one of a room's rows. A key is the kind of row and two ids, one of which is the room.
 #[derive(Clone, Copy)]
 pub(crate) enum ImportKey {
@@ -107,14 +127,17 @@ pub(crate) enum ImportKey {
     Import(u64),
     /// The seq of the message with this attachment. The room comes last.
     File(FileId),
+    /// A marker: the room's history was withdrawn, and no import has begun since.
+    Withdrawn,
 }
 
 impl ImportKey {
     pub(crate) const ROOM: u8 = 0;
     pub(crate) const ITEM: u8 = 1;
     pub(crate) const AUTHOR: u8 = 2;
-    const IMPORT: u8 = 3;
+    pub(crate) const IMPORT: u8 = 3;
     const FILE: u8 = 4;
+    const WITHDRAWN: u8 = 5;
 
     pub(crate) fn of(self, room: RoomId) -> [u8; 33] {
         let room = *room.as_bytes();
@@ -124,6 +147,7 @@ impl ImportKey {
             Self::Author(person) => (Self::AUTHOR, *person.as_bytes(), room),
             Self::Import(number) => (Self::IMPORT, room, u128::from(number).to_be_bytes()),
             Self::File(file) => (Self::FILE, *file.as_bytes(), room),
+            Self::Withdrawn => (Self::WITHDRAWN, room, [0; 16]),
         };
         let mut key = [kind; 33];
         key[1..17].copy_from_slice(&first);

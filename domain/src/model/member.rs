@@ -116,6 +116,14 @@ impl Member {
         self.intervals.push(Interval { from, to: None });
     }
 
+    /// Also lets the user see the seqs up to `last`.
+    pub(crate) fn grant_first(&mut self, last: u64) {
+        let overlapping = self.intervals.iter().take_while(|interval| interval.from <= last + 1).count();
+        let to = self.intervals[..overlapping].last().map_or(Some(last), |interval| interval.to.map(|to| to.max(last)));
+        let replaced = overlapping.max(usize::from(self.intervals.len() == MAX_INTERVALS));
+        self.intervals.splice(..replaced, [Interval { from: 1, to }]);
+    }
+
     /// Changes the notification setting, and remembers the request `by` among the latest ones.
     pub(crate) fn set_notify(&mut self, notify: Option<Notify>, by: Option<RequestId>) {
         self.notify = notify;

@@ -2,6 +2,7 @@
 
 mod items;
 pub(super) mod random;
+mod repair;
 mod rooms;
 
 use super::golden::{IMPORT_REFUSALS, golden, refusal_lines, rows_of};

@@ -481,6 +481,17 @@ actions! {
     ImportTopic(room) {} makes nothing as 360, takes IMPORTED_TOPIC, checks INTERNAL, since 5;
 
     ImportArchive(room) {} makes nothing as 352, takes CLAIM, checks INTERNAL, since 4;
+    /// Adds the actor to a room that may be in use. Unless `reads_all` is set, they do not see what users have written.
+    ImportLateMember(room) { role: Role, reads_all: bool, } makes nothing as 364, takes CLAIM, checks INTERNAL, since 5;
+    ImportRemoval(room) {} makes nothing as 365, takes CLAIM, checks INTERNAL, since 5;
+    /// Deletes an imported message. If it `is_moved` to another room, a later import may add it again.
+    ImportDeletion(room) { item: RequestId, is_moved: bool, } makes nothing as 366, takes CLAIM, checks INTERNAL, since 5;
+    /// Makes a public room private that has neither members nor users' messages.
+    ImportPrivate(room) {} makes nothing as 367, takes CLAIM, checks INTERNAL, since 5;
+    /// Lets a later import add the items at these seqs again.
+    WithdrawItems(room) {} makes nothing as 368, takes SEQS, checks INTERNAL, since 5;
+    /// Takes an imported room without users' messages off all lists, until the next import.
+    WithdrawRoom(room) {} makes nothing as 369, takes NOTHING, checks INTERNAL, since 5;
 }
 
 #[cfg(test)]

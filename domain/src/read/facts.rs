@@ -7,7 +7,8 @@ use crate::model::member::Member;
 use crate::proposal::command::{Action, Command};
 use crate::proposal::outcome::Outcome;
 use crate::rules::authorize::LoadedFacts;
-use crate::store::rows::Rows;
+use crate::rules::import::provenance_for;
+use crate::store::rows::{Rows, Table};
 
 /// Loads the room, members and target message that the rules need to authorise `action`.
 pub fn facts<R: Rows>(rows: &R, actor: PersonId, action: &Action) -> Result<LoadedFacts, R::Error> {
@@ -22,7 +23,9 @@ pub fn facts<R: Rows>(rows: &R, actor: PersonId, action: &Action) -> Result<Load
         Some(seq) => super::event(rows, room, seq)?.as_ref().map(target_of),
         None => None,
     };
-    Ok(LoadedFacts { room: super::room(rows, room)?, actor: super::member(rows, room, actor)?, subject, target })
+    let state = super::room(rows, room)?;
+    let provenance = provenance_for(action, state.as_ref(), |key| rows.get(Table::Imported, key))?;
+    Ok(LoadedFacts { room: state, actor: super::member(rows, room, actor)?, subject, target, provenance })
 }
 
 /// Returns the outcome for a known request id: the original outcome, or a refusal if the id was used for another

@@ -1,8 +1,14 @@
 //! Reads what imports have added to rooms, without an access check.
 
+mod inventory;
+
+pub use self::inventory::{
+    Message, RoomMember, Withdrawable, has_shown_message, members, messages, next_room_of_import, withdrawable,
+};
 use crate::audit_log::event::EventRow;
 use crate::base::ids::{FileId, PersonId, RequestId, RoomId};
-use crate::model::import::{AuthorSpan, ImportKey, ImportedItem, ImportedRoom};
+use crate::model::import::{AuthorSpan, ImportKey, ImportedItem, ImportedRoom, Provenance};
+use crate::model::member::Member;
 use crate::model::row::{Row, SeqRow};
 use crate::store::rows::{Rows, Table};
 
@@ -20,6 +26,37 @@ pub enum Status {
 /// Returns the import state of a room, or `None` if no import has created or marked the room.
 pub fn room<R: Rows>(rows: &R, room: RoomId) -> Result<Option<ImportedRoom>, R::Error> {
     get(rows, room, ImportKey::Room)
+}
+
+pub fn provenance<R: Rows>(rows: &R, room: RoomId) -> Result<Provenance, R::Error> {
+    Provenance::of(room, |key| rows.get(Table::Imported, key))
+}
+
+/// Whether a later import may admit a user with this row. It does not undo what happened in Hansard.
+pub fn may_admit<R: Rows>(rows: &R, room: RoomId, member: Option<&Member>) -> Result<bool, R::Error> {
+    match member.and_then(|member| member.intervals.last()).map(|interval| interval.to) {
+        None => Ok(true),
+        Some(None) => Ok(false),
+        Some(Some(seq)) => Ok(super::event(rows, room, seq)?.is_some_and(|ended| ended.is_imported())),
+    }
+}
+
+/// Whether members can read the entry at `seq`.
+pub fn is_shown<R: Rows>(rows: &R, room: RoomId, seq: u64) -> Result<bool, R::Error> {
+    Ok(super::event(rows, room, seq)?.is_some_and(|row| !row.state.is_hidden()))
+}
+
+/// Whether a user is a member because an import added them.
+pub fn is_imported_member<R: Rows>(rows: &R, room: RoomId, person: PersonId) -> Result<bool, R::Error> {
+    let Some(member) = super::member(rows, room, person)?.filter(Member::is_current) else { return Ok(false) };
+    Ok(super::event(rows, room, member.since)?.is_some_and(|joined| joined.is_imported()))
+}
+
+/// Returns the author of an imported message that members can still read.
+pub fn author_of<R: Rows>(rows: &R, room: RoomId, id: RequestId) -> Result<Option<PersonId>, R::Error> {
+    let Some(item) = item(rows, room, id)?.filter(|item| item.seq > 0) else { return Ok(None) };
+    let row = super::event(rows, room, item.seq)?;
+    Ok(row.filter(|row| row.kind.is_message() && !row.state.is_hidden()).map(|row| row.actor))
 }
 
 /// Returns the seqs of the first and the last imported entry whose actor is `person`.

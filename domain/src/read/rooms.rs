@@ -9,6 +9,7 @@ use crate::limits::MAX_PAGE;
 use crate::lookup::events::last_in_block;
 use crate::lookup::listing::Listing;
 use crate::model::content::Content;
+use crate::model::import::Provenance;
 use crate::model::member::Member;
 use crate::model::room::{Notify, Role, Room, Visibility};
 use crate::store::rows::{Rows, Table};
@@ -50,6 +51,8 @@ pub struct RoomView {
     pub awaits_message: bool,
     /// Whether an import made the user a member.
     pub joined_by_import: bool,
+    /// Whether this is an archived public room that a user can still join, to read its imported history.
+    pub is_open_archive: bool,
     /// Whether this is a group DM that all other members have left.
     pub abandoned: bool,
 }
@@ -158,12 +161,16 @@ pub(super) fn view<R: Rows>(
         }
         _ => false,
     };
+    let is_open_archive = (room.settings.archived && room.visibility == Visibility::Public && room.messages == 0)
+        && super::level(rows)? >= Some(crate::level::IMPORT_REPAIRS)
+        && super::imported::provenance(rows, id)? == Provenance::Imported;
     let abandoned = members == 1
         && group.as_ref().is_some_and(Vec::is_empty)
         && super::ids_after(rows, Table::Member, id.as_bytes(), None, 1)?.more;
     Ok(RoomView {
         abandoned,
         joined_by_import,
+        is_open_archive,
         room: id,
         awaits_message,
         name: name_in(id, named),

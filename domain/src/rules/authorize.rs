@@ -4,7 +4,8 @@
 use crate::base::ids::{PersonId, RoomId};
 use crate::base::kind::Kind;
 use crate::base::refusal::Refusal;
-use crate::level::{ADDED_SHARDS, FIRST, REJOIN_CONSENT, TWO_PERSON_RULE, WITHDRAWN_ACCESS};
+use crate::level::{ADDED_SHARDS, FIRST, IMPORT_REPAIRS, REJOIN_CONSENT, TWO_PERSON_RULE, WITHDRAWN_ACCESS};
+use crate::model::import::Provenance;
 use crate::model::member::Member;
 use crate::model::room::{Role, Room, Visibility};
 use crate::proposal::command::Action;
@@ -42,6 +43,12 @@ pub fn authorize(actor: PersonId, action: &Action, facts: &Facts<'_>) -> Result<
         }
         Action::ClaimHook { .. } | Action::SettleHook { .. } => {
             (actor == PersonId::SYSTEM).then_some(RuleId::WorkersDeliver).ok_or(Refusal::NotAllowed)
+        }
+        Action::WithdrawItems { .. } | Action::WithdrawRoom { .. } if actor != PersonId::SYSTEM => {
+            Err(Refusal::NotAllowed)
+        }
+        Action::WithdrawItems { .. } | Action::WithdrawRoom { .. } => {
+            facts.room.map(|_| RuleId::ClusterKeepsItself).ok_or(Refusal::RoomUnknown)
         }
         Action::Erase { .. } => facts.room.map(|_| RuleId::OfficersErase).ok_or(Refusal::RoomUnknown),
         Action::OpenProfile { room } | Action::LogProfile { room } if room != RoomId::of_profile(actor) => {
@@ -272,11 +279,16 @@ fn join(actor: PersonId, facts: &Facts<'_>) -> Result<RuleId, Refusal> {
         return if member.hidden { Ok(RuleId::MembersHide) } else { Err(Refusal::AlreadyMember) };
     }
     let invited = facts.actor.is_some_and(|m| m.invited.is_some());
+    // The other messenger let everyone read its archived public channels.
+    let is_open_archive = facts.level >= IMPORT_REPAIRS && facts.provenance == Provenance::Imported;
     match if invited { Refusal::NotMember } else { deny_non_member(room, facts) } {
+        _ if facts.provenance == Provenance::Withdrawn => Err(Refusal::RoomUnknown),
         Refusal::NotMember if room.closed => Err(Refusal::ClosedForGood),
         Refusal::NotMember if !room.open => Err(Refusal::RoomClosed),
         // A user who joins an empty room becomes its owner, and can unarchive it.
-        Refusal::NotMember if room.settings.archived && room.members > 0 => Err(Refusal::RoomArchived),
+        Refusal::NotMember if room.settings.archived && room.members > 0 && !is_open_archive => {
+            Err(Refusal::RoomArchived)
+        }
         Refusal::NotMember if actor == PersonId::SYSTEM => Err(Refusal::NotAllowed),
         Refusal::NotMember if invited => room_settings::has_space(room).and(by_policy(RuleId::InvitedReturn, facts)),
         Refusal::NotMember => room_settings::has_space(room).and(by_policy(RuleId::AnyoneJoinsPublic, facts)),

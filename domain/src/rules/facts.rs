@@ -3,6 +3,7 @@
 use crate::base::ids::PersonId;
 use crate::base::kind::Kind;
 use crate::level::FIRST;
+use crate::model::import::Provenance;
 use crate::model::member::Member;
 use crate::model::room::Room;
 use crate::rules::meeting::Meeting;
@@ -37,6 +38,8 @@ pub struct Facts<'a> {
     pub policy: u64,
     /// Whether an operator is deleting a user's sent messages. No request in a room can set this.
     pub redacts: bool,
+    /// Loaded only for a join, and only if the room has no messages of users.
+    pub provenance: Provenance,
 }
 
 /// The inputs to [`crate::authorize()`] that come from rows, owned. See [`crate::read::facts`].
@@ -46,6 +49,7 @@ pub struct LoadedFacts {
     pub actor: Option<Member>,
     pub subject: Option<Member>,
     pub target: Option<Target>,
+    pub provenance: Provenance,
 }
 
 impl LoadedFacts {
@@ -58,6 +62,7 @@ impl LoadedFacts {
             actor: self.actor.as_ref(),
             subject: self.subject.as_ref(),
             target: self.target,
+            provenance: self.provenance,
             ..Facts::default()
         }
     }

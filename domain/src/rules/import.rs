@@ -3,6 +3,7 @@
 
 use crate::base::ids::PersonId;
 use crate::base::refusal::Refusal;
+use crate::model::import::Provenance;
 use crate::model::member::Member;
 use crate::model::room::{Room, Visibility};
 use crate::proposal::command::Action;
@@ -33,7 +34,19 @@ pub(super) fn check(
         _ if room.closed => Err(Refusal::ClosedForGood),
         _ if !room.open => Err(Refusal::RoomClosed),
         Action::BeginImport { .. } => Ok(()),
-        Action::ImportMember { .. } | Action::ImportArchive { .. } if is_direct => Err(Refusal::DirectRoom),
+        Action::ImportMember { .. }
+        | Action::ImportLateMember { .. }
+        | Action::ImportRemoval { .. }
+        | Action::ImportArchive { .. }
+            if is_direct =>
+        {
+            Err(Refusal::DirectRoom)
+        }
+        Action::ImportLateMember { .. } if !member.is_some_and(Member::is_current) => has_space(room),
+        Action::ImportPrivate { .. } if room.visibility == Visibility::Public && room.members > 0 => {
+            Err(Refusal::RoomInUse)
+        }
+        Action::ImportPrivate { .. } => unused(room),
         Action::ImportTopic { .. } if is_direct || room.visibility == Visibility::Group => Err(Refusal::DirectRoom),
         // A group DM has no owner who could unarchive it.
         Action::ImportArchive { .. } if room.visibility == Visibility::Group => Err(Refusal::InvalidAction),
@@ -49,4 +62,17 @@ pub(super) fn check(
 /// Checks that all messages of a room were imported.
 fn unused(room: &Room) -> Result<(), Refusal> {
     if room.messages == 0 { Ok(()) } else { Err(Refusal::RoomInUse) }
+}
+
+/// Loads [`Facts::provenance`](crate::rules::facts::Facts::provenance). `get` reads a row of the imports' table.
+#[inline]
+pub(crate) fn provenance_for<T, E>(
+    action: &Action,
+    room: Option<&Room>,
+    get: impl Fn(&[u8]) -> Result<Option<T>, E>,
+) -> Result<Provenance, E> {
+    match action {
+        Action::Join { room: id } if room.is_some_and(|room| room.messages == 0) => Provenance::of(*id, get),
+        _ => Ok(Provenance::Native),
+    }
 }

@@ -5,7 +5,7 @@ mod branch;
 mod facts;
 mod group_link;
 mod hook;
-mod import;
+pub(crate) mod import;
 pub(crate) mod meeting;
 mod room_settings;
 pub(crate) mod rule_id;

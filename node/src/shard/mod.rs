@@ -28,7 +28,7 @@ mod replica;
 mod request;
 mod retention;
 
-pub(crate) use commands::imports::{ApprovedImport, ImportedItems};
+pub(crate) use commands::imports::{ApprovedImport, ImportedItems, RoomPreview};
 pub(crate) use error::unreadable;
 pub use error::{HostError, MembershipError, ProposeError, ReadError};
 pub use handle::ShardHandle;

@@ -1,6 +1,6 @@
 //! Opens an export, and recognises its format.
 
-use std::collections::{HashMap, HashSet};
+use std::collections::HashSet;
 use std::ops::ControlFlow;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
@@ -9,7 +9,6 @@ use crate::compose::Composer;
 use crate::container::Container;
 use crate::error::{Error, Problem};
 use crate::files::{Download, Files};
-use crate::limits::MAX_DEPARTURES;
 use crate::model::{Conversation, Message, Omitted, Restriction, Source, User};
 use crate::unusable::Unusable;
 use crate::users::Users;
@@ -36,8 +35,6 @@ pub(crate) struct Catalogue {
     /// The conversations whose unusable records are listed. Slack's are found only when a conversation is read.
     pub(crate) inspected: HashSet<usize>,
     restrictions: Vec<Restriction>,
-    /// When each user last left each conversation, in microseconds UTC, by the ids of the conversation and the user.
-    departures: HashMap<(String, String), i64>,
 }
 
 impl Catalogue {
@@ -45,13 +42,6 @@ impl Catalogue {
     pub(crate) fn note_restriction(&mut self, restriction: Restriction) {
         self.omitted.record(omission::PUBLIC_ACCESS, 1, Some(&restriction.name));
         self.restrictions.push(restriction);
-    }
-
-    pub(crate) fn note_departure(&mut self, conversation: usize, user: String, time_us: i64) {
-        if self.departures.len() < MAX_DEPARTURES {
-            let last_us = self.departures.entry((self.conversations[conversation].id.clone(), user)).or_default();
-            *last_us = time_us.max(*last_us);
-        }
     }
 }
 
@@ -140,12 +130,6 @@ impl Export {
     /// Returns the public channels that [`Self::conversations`] has as private ones.
     pub fn restrictions(&self) -> &[Restriction] {
         &self.catalogue.restrictions
-    }
-
-    /// Returns the notices that a user left a conversation or was removed: the ids of the conversation and the user,
-    /// and the time of the last notice in microseconds UTC. A conversation's are included once it is read.
-    pub fn departures(&self) -> impl Iterator<Item = (&str, &str, i64)> {
-        self.catalogue.departures.iter().map(|((conversation, user), time_us)| (&**conversation, &**user, *time_us))
     }
 
     /// Calls `each` with the messages of a conversation, oldest first, until it breaks. A thread's first message comes

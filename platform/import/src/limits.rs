@@ -26,8 +26,6 @@ pub(crate) const MAX_USERS: usize = 1_000_000;
 pub(crate) const MAX_CONVERSATIONS: usize = 1_000_000;
 /// Members and pins in all conversations, which are kept in memory.
 pub(crate) const MAX_MEMBERSHIPS: usize = 20_000_000;
-/// Notices that a user left a conversation, which are kept in memory. Further ones only make a prediction incomplete.
-pub(crate) const MAX_DEPARTURES: usize = 1_000_000;
 /// Posts in a spool. Each takes 24 bytes of memory.
 pub(crate) const MAX_POSTS: usize = 100_000_000;
 /// The start of the year 2100, in microseconds UTC. A later time has the wrong unit, or is damaged.

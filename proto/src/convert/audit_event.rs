@@ -134,6 +134,12 @@ fn describe_import(action: &ImportAction, assigned: u64) -> String {
             parts.join("; ")
         }
         ImportAction::AddUser { number, person, .. } => format!("locked account {person} for import {number}"),
+        ImportAction::MatchUser { number, imported_user, person, .. } if person == imported_user => {
+            format!("import {number} took the imported user {imported_user} back from their account")
+        }
+        ImportAction::MatchUser { number, imported_user, person, .. } => {
+            format!("import {number} handed the imported user {imported_user} to {person}")
+        }
     }
 }
 
@@ -149,6 +155,7 @@ fn describe_change(change: ApprovalAction) -> String {
         ApprovalAction::LockOut(person) => format!("deactivate {person} (requested by the directory)"),
         ApprovalAction::ChangeSignIns(directory) => format!("allow {directory} to change sign-in names for one day"),
         ApprovalAction::Import(number) => format!("import {number}"),
+        ApprovalAction::WithdrawImport(number) => format!("withdraw import {number}"),
         ApprovalAction::SetOperator { .. }
         | ApprovalAction::SetOfficer { .. }
         | ApprovalAction::ActivatePolicy { .. }

@@ -9,7 +9,7 @@ use super::{SECONDS, clamped_timestamp, micros, optional_timestamp, person_text}
 use crate::fields::{self, Checked, InvalidField};
 use crate::{reason, v1};
 
-pub fn import(number: u64, import: Import, now_us: i64) -> v1::Import {
+pub fn import(number: u64, import: Import, withdrawn_us: Option<i64>, now_us: i64) -> v1::Import {
     let convert = |counts: Vec<ImportCount>| -> Vec<v1::ImportCount> {
         counts.into_iter().map(|ImportCount { name, count }| v1::ImportCount { name, count }).collect()
     };
@@ -24,6 +24,7 @@ pub fn import(number: u64, import: Import, now_us: i64) -> v1::Import {
         ended: optional_timestamp(import.ended_us),
         imported: convert(import.imported),
         omitted: convert(import.omitted),
+        withdrawn: withdrawn_us.map(clamped_timestamp),
     }
 }
 

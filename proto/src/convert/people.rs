@@ -71,6 +71,8 @@ pub fn own_profile(person: &PersonView, now_us: i64) -> v1::Person {
         organisation: text(Attribute::Organisation),
         sponsor: attributes.id(Attribute::Sponsor).map(person_text).unwrap_or_default(),
         invitation_pending: attributes.has(Attribute::InvitedBy),
+        successor: attributes.id(Attribute::Successor).map(person_text).unwrap_or_default(),
+        slack_id: text(Attribute::SlackId),
     }
 }
 
@@ -200,6 +202,7 @@ pub fn approval_request(number: u64, request: ApprovalRequest) -> v1::Act {
             _ => None,
         },
         import_manifest: None,
+        withdraw_import: if let ApprovalAction::WithdrawImport(number) = request.action { number } else { 0 },
         asked_by: person_text(request.requested_by),
         asked: optional_timestamp(request.requested_us),
         alone_at: optional_timestamp(request.auto_approve_us),
@@ -219,7 +222,8 @@ fn requested_change(change: ApprovalAction) -> Option<v1::deed::Deed> {
         ApprovalAction::SetOffice(_)
         | ApprovalAction::Failover { .. }
         | ApprovalAction::DeclareLost { .. }
-        | ApprovalAction::Import(_) => return None,
+        | ApprovalAction::Import(_)
+        | ApprovalAction::WithdrawImport(_) => return None,
         ApprovalAction::SetOperator { person, operator } => {
             v1::deed::Deed::SetOperator(v1::SetOperator { person: person.to_string(), operator })
         }

@@ -24,7 +24,7 @@ const BATCH_SIZE: usize = 1_000;
 /// Returns the principal under which the company's directory changes users, and its bot account. The account is created
 /// on first use.
 pub async fn directory_principal(identity: &Identity) -> Result<(Principal, Holder), Status> {
-    let holder = identity.accounts().person(OWN_ISSUER, DIRECTORY_SUBJECT, "").await?;
+    let holder = identity.accounts().person(OWN_ISSUER, DIRECTORY_SUBJECT).await?;
     let directory_principal = Principal { scopes: Scopes { provision: true, ..Scopes::ALL }, ..holder.principal() };
     if holder.account.revision == 0 {
         let mut changes = Attributes::default().with(Attribute::Name, "Company directory");

@@ -100,7 +100,7 @@ enum Match {
 
 fn handles(person: &v1::Person) -> Vec<(Match, String)> {
     let mut handles = vec![(Match::FullName, key(&person.name))];
-    for handle in [&person.user_name, &person.subject, &person.email] {
+    for handle in [&person.user_name, &person.subject, &person.email, &person.slack_id] {
         handles.push((Match::Whole, key(handle)));
         handles.extend(handle.split_once('@').map(|(local, _)| (Match::LocalPart, key(local))));
     }

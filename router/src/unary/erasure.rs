@@ -26,8 +26,8 @@ impl Serve for v1::ErasePersonRequest {
         let (cursor, after_seq) = self.page_token.split_once('/').unwrap_or((&self.page_token, "0"));
         let wrong = |_| Fault::from(fields::bad_page_token());
         let (cursor, after_seq) = (PageCursor::read(cursor)?, after_seq.parse().map_err(wrong)?);
-        let mut transferred_bots = Vec::new();
-        let Some((cursor, room, bot)) = next_room(cx, person, cursor, &mut transferred_bots).await? else {
+        let mut last = v1::ErasePersonResponse::default();
+        let Some((cursor, room, bot)) = next_room(cx, person, cursor, &mut last).await? else {
             let erase = SocialAction::EraseAvatar { person, case: self.case, ground: self.ground };
             let request = RequestId::from_parts(&[stored_text::AVATAR_ERASURE_DOMAIN, request.as_bytes()]);
             let avatar_held = match social::change(cx, request, erase).await {
@@ -37,11 +37,7 @@ impl Serve for v1::ErasePersonRequest {
                 Err(fault) if fault.has_reason(Refusal::LevelTooLow.reason()) => false,
                 Err(fault) => return Err(fault),
             };
-            return Ok(v1::ErasePersonResponse {
-                face_held: avatar_held,
-                transferred_bots,
-                ..v1::ErasePersonResponse::default()
-            });
+            return Ok(v1::ErasePersonResponse { face_held: avatar_held, ..last });
         };
         let bot = bot.map(|bot| bot.to_string());
         let in_room = v1::EraseMessagesRequest {
@@ -65,6 +61,7 @@ impl Serve for v1::ErasePersonRequest {
             next_page_token,
             face_held: false,
             transferred_bots: Vec::new(),
+            imported_accounts: Vec::new(),
             bot: bot.unwrap_or_default(),
         })
     }
@@ -82,12 +79,12 @@ impl Serve for v1::EraseMessagesRequest {
 }
 
 /// Returns the next room to erase in, and the cursor just before it. For a bot's profile history, also returns the bot.
-/// If no room is left, `transferred_bots` has the user's former bots.
+/// If no room is left, `last` has the user's former bots and imported accounts.
 async fn next_room(
     cx: &Cx<'_>,
     person: PersonId,
     mut cursor: PageCursor,
-    transferred_bots: &mut Vec<String>,
+    last: &mut v1::ErasePersonResponse,
 ) -> Result<Option<(PageCursor, RoomId, Option<PersonId>)>, Fault> {
     let shards = cx.confirmed_shards().await?;
     while cursor.shard < shards {
@@ -99,8 +96,8 @@ async fn next_room(
         if let Some(room) = convert::room(&found.room) {
             return Ok(Some((cursor, room, convert::person(&found.bot))));
         }
-        let bots = found.transferred_bots.iter().filter_map(convert::person);
-        *transferred_bots = bots.map(|bot| bot.to_string()).collect();
+        let ids = |ids: &[_]| ids.iter().filter_map(convert::person).map(|id| id.to_string()).collect();
+        (last.transferred_bots, last.imported_accounts) = (ids(&found.transferred_bots), ids(&found.imported_accounts));
         cursor = PageCursor { shard: cursor.shard + 1, after: None };
     }
     Ok(None)

@@ -1,12 +1,16 @@
-//! `ImportRoom` and `ImportItems`: the methods of `ImportService` that write history. They do not count towards the
+//! The methods of `ImportService` that preview, write and withdraw history. They do not count towards the
 //! caller's rate limits, because a shard serves one of these calls at a time.
 
 use hansard_domain::file::files_text;
+use hansard_domain::meta::compliance::imports::MAX_EXPORT_ID_BYTES;
 use hansard_domain::{ClusterId, PersonId, Refusal, RequestId, RoomId};
 use hansard_proto::cluster::v1::node_call::Call;
 use hansard_proto::cluster::v1::node_reply::Outcome;
-use hansard_proto::cluster::v1::{ClaimConversation, ImportItems, ImportRoom, ImportedFiles};
+use hansard_proto::cluster::v1::{
+    ClaimConversation, ImportItems, ImportRoom, ImportedFiles, PreviewImportRoom, WithdrawImport,
+};
 use hansard_proto::convert::bytes;
+use hansard_proto::convert::import_request::required_line;
 use hansard_proto::import_fields::{self, without_tokens};
 use hansard_proto::{fields, status, v1};
 use hansard_router_base::directory::Target;
@@ -30,22 +34,95 @@ impl Serve for v1::ImportRoomRequest {
 
 /// Imports a conversation whose room has an id of its own, which is the same for every operator and import.
 async fn import_channel(cx: &Cx<'_>, request: &v1::ImportRoomRequest) -> Result<v1::ImportRoomResponse, Fault> {
-    let derive = |cluster, request| RoomId::derive_room(cluster, PersonId::SYSTEM, request);
-    // Only nodes know the import's workspace, so the conversation's id decides which shard keeps the claim.
-    let address = derive(ClusterId::default(), RequestId::from_parts(&[request.conversation.as_bytes()]));
     let claim = ClaimConversation {
         import_number: request.import_number,
         conversation: request.conversation.clone(),
         site: rooms::site_of(cx, &request.home).to_owned(),
-        slot: rooms::wanted_slot(cx, &request.home, address)?.map(u32::from),
+        slot: rooms::wanted_slot(cx, &request.home, claim_address(&request.conversation))?.map(u32::from),
+        ..ClaimConversation::default()
     };
+    find_or_create(cx, request, claim_channel(cx, claim).await?.ok_or_else(unexpected_response)?).await
+}
+
+/// Only nodes know an import's workspace, so the conversation's id decides which shard keeps the claim.
+fn claim_address(conversation: &str) -> RoomId {
+    RoomId::derive_room(ClusterId::default(), PersonId::SYSTEM, RequestId::from_parts(&[conversation.as_bytes()]))
+}
+
+/// Returns the function that derives a channel's room id from a cluster id, or `None` if a lookup finds no claim.
+async fn claim_channel(
+    cx: &Cx<'_>,
+    claim: ClaimConversation,
+) -> Result<Option<impl Fn(ClusterId) -> RoomId + use<>>, Fault> {
+    let address = claim_address(&claim.conversation);
     let Outcome::ClaimedConversation(claimed) = call(cx, address, Call::ClaimConversation(claim)).await? else {
         return Err(unexpected_response());
     };
-    let id = RequestId::from_slice(&claimed.request_id).map_err(|_| unexpected_response())?;
     let slot = claimed.slot.map(u16::try_from).transpose().map_err(|_| unexpected_response())?;
-    let in_slot = |cluster| slot.map_or_else(|| derive(cluster, id), |slot| derive(cluster, id).in_slot(slot));
-    find_or_create(cx, request, in_slot).await
+    Ok(RequestId::from_slice(&claimed.request_id).ok().map(|id| {
+        move |cluster| {
+            let room = RoomId::derive_room(cluster, PersonId::SYSTEM, id);
+            slot.map_or(room, |slot| room.in_slot(slot))
+        }
+    }))
+}
+
+impl Serve for v1::PreviewImportRoomRequest {
+    async fn serve(self, cx: &Cx<'_>) -> Result<Self::Response, Fault> {
+        require_operator(cx)?;
+        let wanted = self.conversation.clone().unwrap_or_default();
+        let (current, mut clusters) = cx.edge.directory().cluster().map_err(Fault::Node)?;
+        clusters.push(current);
+        let preview = async |room: RoomId| -> Result<Self::Response, Fault> {
+            let preview = PreviewImportRoom { request: self.encode_to_vec().into(), room: bytes(room) };
+            decode(call(cx, room, Call::PreviewImportRoom(preview)).await?)
+        };
+        let firsts: Vec<RoomId> = match import_fields::conversation(&wanted)?.pair() {
+            Some([one, other]) => {
+                clusters.into_iter().map(|cluster| RoomId::derive_direct(cluster, one, other)).collect()
+            }
+            None => {
+                let source = required_line("source", &self.source, MAX_EXPORT_ID_BYTES)?;
+                let (workspace, conversation) = (self.workspace.clone(), wanted.conversation.clone());
+                let lookup = ClaimConversation { source, workspace, conversation, ..ClaimConversation::default() };
+                match claim_channel(cx, lookup).await? {
+                    Some(derive) => clusters.into_iter().map(derive).collect(),
+                    // No room has this id, but any shard can apply the policy.
+                    None => return preview(claim_address(&wanted.conversation)).await,
+                }
+            }
+        };
+        let mut response = Self::Response::default();
+        for first in firsts {
+            for failovers in 0..=cx.edge.directory().failover_count(Target::Room(first)) {
+                response = preview(first.after_failovers(failovers)).await?;
+                if !response.room.is_empty() {
+                    return Ok(response);
+                }
+            }
+        }
+        Ok(response)
+    }
+}
+
+/// Runs one step in one shard. The page token has the shard's ordinal, and the shard's own token.
+impl Serve for v1::WithdrawImportRequest {
+    async fn serve(self, cx: &Cx<'_>) -> Result<Self::Response, Fault> {
+        require_operator(cx)?;
+        let (shard, position) = self.page_token.split_once('/').unwrap_or(("0", ""));
+        let shards = cx.confirmed_shards().await?;
+        let is_valid = |shard: &usize| *shard < shards && self.page_token.is_empty() != self.page_token.contains('/');
+        let shard: usize = shard.parse().ok().filter(is_valid).ok_or_else(fields::bad_page_token)?;
+        let step = WithdrawImport { import_number: self.import_number, position: position.to_owned() };
+        let outcome = cx.call_node(Target::Ordinal(shard), Call::WithdrawImport(step)).await;
+        let done: Self::Response = decode(outcome.map_err(level_too_low_if_unknown)?)?;
+        let next_page_token = match done.next_page_token.as_str() {
+            "" if shard + 1 == shards => String::new(),
+            "" => format!("{}/", shard + 1),
+            position => format!("{shard}/{position}"),
+        };
+        Ok(v1::WithdrawImportResponse { next_page_token, ..done })
+    }
 }
 
 /// Tries the ids that the room had before each restore and forced failover, and then creates it: see `room_ids`.

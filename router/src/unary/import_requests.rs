@@ -3,12 +3,15 @@
 use std::collections::HashSet;
 
 use futures_util::future::join_all;
+use hansard_domain::PersonId;
 use hansard_domain::limits::{MAX_IMPORTED_USERS, MAX_OPEN_IMPORTS};
+use hansard_domain::meta::compliance::approvals::ApprovalAction;
 use hansard_domain::meta::compliance::imports::{
-    ImportAction, MAX_AUTHOR_NAME_BYTES, MAX_EXPORT_ID_BYTES, MAX_IMPORTED_COUNTS, MAX_OMITTED_COUNTS,
-    locked_account_id,
+    EXPECTED_ISSUER, ImportAction, MAX_AUTHOR_NAME_BYTES, MAX_EXPORT_ID_BYTES, MAX_IMPORTED_COUNTS, MAX_OMITTED_COUNTS,
+    expected_account_id, locked_account_id,
 };
 use hansard_domain::meta::identity::AccountAction;
+use hansard_domain::meta::identity::{Attribute, Attributes};
 use hansard_domain::{Refusal, RequestId};
 use hansard_proto::cluster::v1 as wire;
 use hansard_proto::convert::import_request::{counts_of, manifest_of, required_line};
@@ -19,6 +22,9 @@ use hansard_router_base::refuse::{Fault, too_long, unexpected_response};
 use tonic::Code;
 
 use super::{Cx, Serve, social};
+
+/// The longest e-mail address that an account can have.
+const MAX_EMAIL_BYTES: usize = 254;
 
 impl Serve for v1::RequestImportRequest {
     async fn serve(self, cx: &Cx<'_>) -> Result<Self::Response, Fault> {
@@ -82,6 +88,71 @@ impl Serve for v1::ImportUsersRequest {
             return Err(explain_limit(fault, text));
         }
         Ok(v1::ImportUsersResponse { people })
+    }
+}
+
+impl Serve for v1::MatchUsersRequest {
+    async fn serve(self, cx: &Cx<'_>) -> Result<Self::Response, Fault> {
+        cx.only_operators()?;
+        if self.users.len() > MAX_IMPORTED_USERS {
+            return Err(too_long(reason::INVALID_ARGUMENT, "users", self.users.len(), MAX_IMPORTED_USERS, "users"));
+        }
+        let number = self.import_number;
+        let v1::ImportManifest { source, workspace, .. } = approved_manifest(cx, number).await?;
+        let source_ids =
+            self.users.iter().map(|it| required_line("users.source_id", &it.source_id, MAX_EXPORT_ID_BYTES));
+        let source_ids = source_ids.collect::<Result<_, _>>()?;
+        let wanted = v1::GetUserMatchesRequest { source: source.clone(), workspace: workspace.clone(), source_ids };
+        let recorded = cx.read(Target::Meta, &wanted).await?.matches;
+        let matches = self.users.iter().zip(recorded).map(async |(user, recorded)| -> Result<String, Fault> {
+            let person = match (user.person.is_empty(), user.email.is_empty()) {
+                (true, true) => None,
+                (true, false) => Some(create_expected_account(cx, user).await?),
+                (false, _) => Some(fields::person("users.person", &user.person)?),
+            };
+            let id = person.map(|person| person.to_string()).unwrap_or_default();
+            if id != recorded.person {
+                let imported_user = locked_account_id(&source, &workspace, &recorded.source_id);
+                let slack_id = if source == "slack" { recorded.source_id } else { String::new() };
+                let action = ImportAction::MatchUser {
+                    number,
+                    imported_user,
+                    person: person.unwrap_or(imported_user),
+                    slack_id,
+                };
+                commit(cx, RequestId::from_bytes(cx.edge.entropy().id()), action).await?;
+            }
+            Ok(id)
+        });
+        Ok(v1::MatchUsersResponse { people: join_all(matches).await.into_iter().collect::<Result<_, _>>()? })
+    }
+}
+
+/// Creates the account that the first sign-in with a user's address claims, unless it exists.
+async fn create_expected_account(cx: &Cx<'_>, user: &v1::MatchedUser) -> Result<PersonId, Fault> {
+    let email = required_line("users.email", user.email.trim(), MAX_EMAIL_BYTES)?;
+    let person = expected_account_id(&email);
+    // Even a refused command would record a name that may have been erased.
+    if cx.read(Target::Meta, &v1::GetPeopleRequest { ids: vec![person.to_string()] }).await?.people.is_empty() {
+        let name = fields::line("users.name", &user.name, MAX_AUTHOR_NAME_BYTES)?;
+        let attributes = Attributes::default().with(Attribute::Name, name).with(Attribute::Email, &email);
+        let (issuer, subject) = (EXPECTED_ISSUER.to_owned(), person.to_string());
+        let action = AccountAction::MakeAccount { person, issuer, subject, attributes };
+        match cx.change(RequestId::from_bytes(cx.edge.entropy().id()), &action).await {
+            Err(fault) if !fault.has_reason(Refusal::AccountExists.reason()) => return Err(fault),
+            _ => {}
+        }
+    }
+    Ok(person)
+}
+
+impl Serve for v1::RequestWithdrawalRequest {
+    async fn serve(self, cx: &Cx<'_>) -> Result<Self::Response, Fault> {
+        let request = fields::request(&self.request_id)?;
+        cx.only_operators()?;
+        let action = AccountAction::RequestApproval(ApprovalAction::WithdrawImport(self.import_number));
+        let done = cx.change(request, &action).await.map_err(social::level_too_low)?;
+        Ok(v1::RequestWithdrawalResponse { approval_request: done.act.to_string() })
     }
 }
 

@@ -58,6 +58,11 @@ impl Group {
     fn receives(&mut self, header: &Header, is_actor: bool, is_affected: bool) -> bool {
         let Some(seq) = header.seq else { return false };
         match (header.kind, self.since) {
+            // An import that adds a member late shows them only the history before the first message of a user.
+            (Kind::Joined, None) if is_actor && let Some(last) = header.target => {
+                self.earlier.push(1..last + 1);
+                self.since = Some(seq);
+            }
             (Kind::Joined, None) if is_actor => self.since = Some(if header.is_imported() { 1 } else { seq }),
             (Kind::Invited, None) if is_affected && !self.has_left => self.since = Some(seq),
             (Kind::Left, Some(since)) if is_actor => self.end(since..seq, true),

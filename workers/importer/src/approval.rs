@@ -8,8 +8,9 @@ use hansard_command::text::printable;
 use hansard_import::Unusable;
 
 use super::access::{self, AccessChange};
+use super::earlier::Earlier;
 use super::input::Input;
-use super::mapping::{self, Mapping};
+use super::mapping::Mapping;
 use super::report::{self, LeftOut};
 use super::review::Review;
 use super::survey::{self, Survey};
@@ -65,8 +66,8 @@ fn mismatch(import: &Import, wanted: &ImportManifest, operator: &str) -> Option<
         Some(format!("it is for the workspace {:?}; pass the same --workspace", approved.workspace))
     } else if approved.mapping_sha256 != wanted.mapping_sha256 {
         Some(format!(
-            "it has another mapping of users to accounts ({} matched then, {} now), because --map or --private \
-             differs, or accounts have changed",
+            "it has another mapping of users to accounts ({} matched then, {} now), because --map, --private or \
+             --create-accounts differs, or accounts have changed",
             approved.matched_users, wanted.matched_users
         ))
     } else if approved.files != wanted.files {
@@ -111,10 +112,12 @@ pub(super) fn find<'a>(
         return Err(refuse(format!("import {} of this file does not cover this run: {reason}", import.number)));
     }
     let has_workspace = |import: &Import| import.manifest.as_ref().is_some_and(|it| it.workspace == wanted.workspace);
-    if let Some(import) = imports.iter().copied().find(|it| it.state() == ImportState::Finished && has_workspace(it)) {
+    let stands = |it: &&Import| it.state() == ImportState::Finished && it.withdrawn.is_none() && has_workspace(it);
+    if let Some(import) = imports.iter().copied().find(stands) {
         return Ok(import);
     }
     Err(refuse(match imports.first().map(|import| (import.number, import.state())) {
+        Some((number, _)) if imports[0].withdrawn.is_some() => format!("import {number} was withdrawn"),
         Some((number, ImportState::Expired)) => format!("the approval of import {number} has expired"),
         Some((number, ImportState::Cancelled)) => format!("import {number} was rejected or cancelled"),
         _ => "no import of this export has been requested".to_owned(),
@@ -139,7 +142,8 @@ pub async fn request(client: &Client, input: &Input, request_id: Option<RequestI
     // This fails early for a user who may not import, before the export is read.
     let imports = all(client).await?;
     let (_, survey) = survey::read(input, Vec::new()).await?;
-    let mapping = Mapping::new(&survey, &mapping::people(client).await?, &input.overrides)?;
+    let earlier = Earlier::fetch(client, &survey, &imports).await?;
+    let mapping = Mapping::new(&survey, &earlier, input)?;
     let wanted = manifest(input, &survey, &mapping);
     let operator = client.person();
     let open =
@@ -155,7 +159,7 @@ pub async fn request(client: &Client, input: &Input, request_id: Option<RequestI
         source: survey.source,
         missing_files: survey.missing_files(),
         left_out: report::left_out(&survey.omitted),
-        access_changes: access::changes(&survey, Some(&mapping)),
+        access_changes: access::changes(&survey, Some((&mapping, &earlier))),
         unusable_records: survey.unusable,
     })
 }

@@ -4,7 +4,7 @@ use std::ops::ControlFlow;
 
 use anyhow::{Result, bail};
 use bytes::Bytes;
-use hansard_client::v1::{ImportItem, ImportItemKind, ImportRoomRequest};
+use hansard_client::v1::{ImportItem, ImportItemKind, ImportRoomRequest, Visibility};
 use hansard_import::{ConversationKind, Export, File, ItemId, Message, Omitted};
 use tokio::sync::mpsc;
 
@@ -12,7 +12,7 @@ use super::rooms::{self, Accounts};
 use super::survey::{self, Activity, Filter};
 
 /// The most items in one request.
-const MAX_ITEMS: usize = 500;
+pub(super) const MAX_ITEMS: usize = 500;
 /// The most bytes of items in one request. The rest of a frame's 64 KiB is for the envelope.
 const MAX_BYTES: usize = 62 << 10;
 /// More bytes than an item needs besides its text, source ids and files: two ids, the author, two times and the tags.
@@ -37,6 +37,10 @@ pub(super) struct RoomQueue {
     /// The conversation's name, which a direct message's request lacks.
     pub(super) name: String,
     pub(super) request: ImportRoomRequest,
+    /// Whether the export says who the members are.
+    pub(super) lists_members: bool,
+    /// The export's ids of the two users of a direct message.
+    pub(super) pair: Option<[String; 2]>,
     /// The reader sends `None` after the last batch. A queue that closes without it is incomplete.
     pub(super) batches: mpsc::Receiver<Option<Batch>>,
 }
@@ -57,7 +61,15 @@ impl Reader {
             let request = rooms::request(room, &self.accounts, self.filter.now_us);
             let archiver = rooms::archiver(&request).unwrap_or(&self.operator).to_owned();
             let (sender, batches) = mpsc::channel(QUEUED_BATCHES);
-            if queue.blocking_send(RoomQueue { name: room.conversation.name.clone(), request, batches }).is_err() {
+            let (name, lists_members) = (room.conversation.name.clone(), rooms::lists_members(&room.conversation));
+            let pair = room
+                .conversation
+                .members
+                .clone()
+                .try_into()
+                .ok()
+                .filter(|_| request.visibility() == Visibility::Direct);
+            if queue.blocking_send(RoomQueue { name, request, lists_members, pair, batches }).is_err() {
                 break;
             }
             let mut batcher = Batcher::new(&self.accounts, self.filter.now_us, sender);

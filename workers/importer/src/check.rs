@@ -11,8 +11,9 @@ use serde::Serialize;
 
 use super::access::{self, AccessChange, ExpectedRefusal};
 use super::approval;
+use super::earlier::Earlier;
 use super::input::Input;
-use super::mapping::{self, Mapping, Participant};
+use super::mapping::{Mapping, Participant};
 use super::report::{self, LeftOut};
 use super::retention::RetentionRules;
 use super::review::Review;
@@ -68,6 +69,8 @@ pub struct UserFinding {
     /// Why no account matches.
     pub reason: Option<&'static str>,
     pub gets_locked_account: bool,
+    /// Whether the import creates the account, which the user's first sign-in claims.
+    pub gets_new_account: bool,
 }
 
 /// Checks an export. With a `client`, it also checks the export against the cluster, and writes the mapping of users to
@@ -88,27 +91,37 @@ pub async fn run(client: Option<&Client>, input: &Input, write_map: Option<&Path
         },
     };
     let cutoffs_us = rules.as_ref().map(RetentionRules::cutoffs_us).unwrap_or_default();
-    let (export, survey) = survey::read(input, cutoffs_us).await?;
+    let (_, survey) = survey::read(input, cutoffs_us).await?;
     let (mut mapping, mut existing_names, mut expected_refusals) = (None, None, None);
+    let mut access_changes = access::changes(&survey, None);
     if let Some(client) = client {
-        let mapping = &*mapping.insert(Mapping::new(&survey, &mapping::people(client).await?, &input.overrides)?);
+        let earlier = match approval::all(client).await {
+            Ok(imports) => Earlier::fetch(client, &survey, &imports).await,
+            Err(error) => Err(error),
+        };
+        let (earlier, is_operator) = match earlier {
+            Err(error) if matches!(error.downcast_ref(), Some(ClientError::Refused(_))) => {
+                skipped.push(format!("earlier imports and the policy, because they cannot be read: {error}"));
+                (Earlier::unknown(client, &survey).await?, false)
+            }
+            earlier => (earlier?, true),
+        };
+        let mapping = &*mapping.insert(Mapping::new(&survey, &earlier, input)?);
         let (public, joined) =
             (room_names(client, RoomFilter::Public).await?, room_names(client, RoomFilter::Joined).await?);
         let channels =
             survey.rooms.iter().map(|room| &room.conversation).filter(|it| it.kind != ConversationKind::Direct);
         let is_in_use = |name: &String| [&public, &joined].iter().any(|names| names.contains(&name.to_lowercase()));
         existing_names = Some(channels.map(|channel| channel.name.clone()).filter(is_in_use).collect());
-        let imports = match approval::all(client).await {
-            Err(error) if matches!(error.downcast_ref(), Some(ClientError::Refused(_))) => {
-                skipped.push(format!("earlier imports, because they cannot be listed: {error}"));
-                Vec::new()
+        access_changes = access::changes(&survey, Some((mapping, &earlier)));
+        if is_operator {
+            let preview = access::preview(client, &survey, mapping, &earlier).await?;
+            if preview.is_unsupported {
+                skipped.push("the policy and existing rooms, because the cluster runs an older release".to_owned());
             }
-            imports => imports?,
-        };
-        if access::approved_imports(&imports, &survey).next().is_some() {
-            skipped.push("the members of rooms that were imported earlier, which only a run can compare".to_owned());
+            access_changes.extend(preview.changes);
+            expected_refusals = Some(preview.refusals);
         }
-        expected_refusals = Some(access::expected_refusals(&export, &survey, mapping, &imports, &public));
     }
     if let (Some(mapping), Some(path)) = (&mapping, write_map) {
         mapping.write(path)?;
@@ -122,7 +135,7 @@ pub async fn run(client: Option<&Client>, input: &Input, write_map: Option<&Path
         unmatched_users: mapping.as_ref().map(|mapping| users(&survey, mapping, false)),
         review: mapping.as_ref().map(|mapping| Review::new(&survey, mapping)),
         left_out: report::left_out(&survey.omitted),
-        access_changes: access::changes(&survey, mapping.as_ref()),
+        access_changes,
         expected_refusals,
         existing_names,
         erased_by_retention: rules.zip(mapping.as_ref()).map(|(rules, mapping)| rules.expired(&survey, mapping)),
@@ -140,7 +153,7 @@ pub async fn run(client: Option<&Client>, input: &Input, write_map: Option<&Path
 
 /// Returns the matched or the unmatched users, those with the most messages first.
 fn users(survey: &Survey, mapping: &Mapping, matched: bool) -> Vec<UserFinding> {
-    let finding = |Participant { user, account, is_in_history, .. }: &Participant| UserFinding {
+    let finding = |Participant { user, account, is_in_history, is_new, .. }: &Participant| UserFinding {
         id: user.id.clone(),
         name: user.name.clone(),
         email: user.email.clone(),
@@ -148,6 +161,7 @@ fn users(survey: &Survey, mapping: &Mapping, matched: bool) -> Vec<UserFinding> 
         account: account.as_ref().ok().map(|account| account.id.clone()),
         reason: account.as_ref().err().copied(),
         gets_locked_account: account.is_err() && *is_in_history,
+        gets_new_account: *is_new,
     };
     let mut users: Vec<_> = mapping.0.iter().filter(|it| it.account.is_ok() == matched).map(finding).collect();
     users.sort_by_key(|user| std::cmp::Reverse(user.messages));

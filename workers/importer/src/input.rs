@@ -16,6 +16,8 @@ pub struct Input {
     pub overrides: Overrides,
     /// Whether public channels become private rooms.
     pub private: bool,
+    /// Whether unmatched users get accounts that their first sign-in claims.
+    pub create_accounts: bool,
     /// Replaces the export's own name for the installation that made it.
     pub workspace: Option<String>,
     /// Larger files are left out.

@@ -9,36 +9,36 @@ use anyhow::{Context, Result, anyhow, bail};
 use aws_lc_rs::digest;
 use data_encoding::HEXLOWER;
 use hansard_client::v1::Person;
-use hansard_client::{Client, pages};
+use hansard_command::exit::Failure;
 use hansard_command::text::printable;
+use hansard_domain::meta::compliance::imports::expected_account_id;
 use hansard_import::{ConversationKind, User};
 use hansard_runtime::text;
 use serde_json::Value;
 
-use super::input::Overrides;
+use super::earlier::Earlier;
+use super::input::{Input, Overrides};
 use super::survey::Survey;
+
+const NO_ACCOUNT: &str = "no account has this address";
+/// The longest address that an account can have.
+const MAX_EMAIL_BYTES: usize = 254;
 
 /// A user who is a member of a conversation, or has written or reacted in one.
 pub(super) struct Participant {
     pub(super) user: User,
     /// The user's account, or the reason why there is none.
     pub(super) account: Result<Person, &'static str>,
-    /// Whether `--map` has chosen another account than the e-mail address would.
+    /// Whether `--map`, now or in an earlier import, has chosen another account than the e-mail address would.
     pub(super) is_overridden: bool,
+    /// Whether the import creates the account.
+    pub(super) is_new: bool,
     /// Whether the history refers to the user. Otherwise, the user is only a member of channels.
     pub(super) is_in_history: bool,
 }
 
 /// The participants, sorted by id.
 pub(super) struct Mapping(pub(super) Vec<Participant>);
-
-/// Returns all accounts of the cluster.
-pub(super) async fn people(client: &Client) -> Result<Vec<Person>> {
-    let people = pages::all(async |size, token| {
-        client.people(size, token).await.map(|page| (page.people, page.next_page_token))
-    });
-    Ok(people.await?)
-}
 
 /// Reads the `--map` file, if there is one.
 pub fn read_overrides(path: Option<&Path>) -> Result<Overrides> {
@@ -53,9 +53,25 @@ pub fn read_overrides(path: Option<&Path>) -> Result<Overrides> {
 }
 
 impl Mapping {
-    pub(super) fn new(survey: &Survey, accounts: &[Person], overrides: &Overrides) -> Result<Self> {
-        let matched = match_users(&survey.users, accounts, overrides)?;
-        let by_address = match_users(&survey.users, accounts, &Overrides::new())?;
+    pub(super) fn new(survey: &Survey, earlier: &Earlier, input: &Input) -> Result<Self> {
+        if input.create_accounts && !earlier.can_repair {
+            return Err(Failure::refused("--create-accounts needs feature level 5; finish the upgrade first").into());
+        }
+        let accounts: Vec<Person> = earlier.people.values().cloned().collect();
+        let mut matched = match_users(&survey.users, &accounts, &input.overrides)?;
+        let mut by_address = match_users(&survey.users, &accounts, &Overrides::new())?;
+        for ((user, account), by_address) in survey.users.iter().zip(&mut matched).zip(&mut by_address) {
+            if account.is_ok() || input.overrides.contains_key(&user.id) {
+                continue;
+            }
+            // A user keeps their history if they have changed their address.
+            if let Some(recorded) = earlier.account_of(&user.id) {
+                *account = Ok(recorded.clone());
+            } else if input.create_accounts && *account == Err(NO_ACCOUNT) {
+                *account = expected_account(user, earlier);
+                by_address.clone_from(account);
+            }
+        }
         let mut in_history: HashSet<&String> = survey.authors.keys().collect();
         let mut members: HashSet<&String> = HashSet::new();
         for room in &survey.rooms {
@@ -68,7 +84,8 @@ impl Mapping {
                 let is_overridden = account != by_address;
                 let is_in_history = in_history.contains(&user.id);
                 let takes_part = is_in_history || members.contains(&user.id);
-                takes_part.then(|| Participant { user: user.clone(), account, is_overridden, is_in_history })
+                let is_new = account.as_ref().is_ok_and(|account| !earlier.people.contains_key(&account.id));
+                takes_part.then(|| Participant { user: user.clone(), account, is_overridden, is_new, is_in_history })
             });
         Ok(Self(participants.collect()))
     }
@@ -105,8 +122,9 @@ impl Mapping {
     pub(super) fn write(&self, path: &Path) -> Result<()> {
         let mut text =
             "# \"USER-ID\" = \"ACCOUNT\": an account's id, e-mail address or user name, or \"\" for none.\n".to_owned();
-        for Participant { user, account, .. } in &self.0 {
+        for Participant { user, account, is_new, .. } in &self.0 {
             let (id, outcome) = match account {
+                Ok(_) if *is_new => ("", "gets a new account".to_owned()),
                 Ok(account) => (account.id.as_str(), format!("matched to {}", account_name(account))),
                 Err(reason) => ("", (*reason).to_owned()),
             };
@@ -114,11 +132,26 @@ impl Mapping {
             let comment = printable(&format!("{}{address}: {outcome}", user.name));
             // Apart from DEL, a JSON string is also a TOML string.
             let key = Value::from(user.id.as_str()).to_string().replace('\u{7f}', "\\u007f");
-            text += &format!("{key} = \"{id}\"  # {comment}\n");
+            text += &format!("{}{key} = \"{id}\"  # {comment}\n", if *is_new { "# " } else { "" });
         }
         let file = OpenOptions::new().write(true).create_new(true).open(path);
         file.and_then(|mut file| file.write_all(text.as_bytes()))
             .with_context(|| format!("cannot create {} (--write-map)", path.display()))
+    }
+}
+
+/// Returns the account that `--create-accounts` gives a user whose address no account has.
+fn expected_account(user: &User, earlier: &Earlier) -> Result<Person, &'static str> {
+    let email = user.email.as_deref().unwrap_or_default().trim().to_owned();
+    let id = expected_account_id(&email).to_string();
+    match user {
+        User { is_deactivated: true, .. } => Err("is deactivated in the export"),
+        User { is_guest: true, .. } => Err("is a guest, and must be invited"),
+        _ if email.len() > MAX_EMAIL_BYTES || email.contains(char::is_control) => Err("has an invalid address"),
+        _ if earlier.people.contains_key(&id) => {
+            Err("the account that was created for this address has another one now")
+        }
+        _ => Ok(Person { id, email, name: printable(&user.name).trim().to_owned(), ..Person::default() }),
     }
 }
 
@@ -159,8 +192,9 @@ fn match_users(
     if let Some((id, _)) = overrides.iter().find(|(id, name)| !name.is_empty() && !ids.contains(id)) {
         bail!("--map names the user {id:?}, who is not in the export; `hansard import check` lists the users' ids");
     }
-    let by_address = index(accounts.iter().filter(|account| !account.bot), |account| vec![&account.email]);
-    let by_name = index(accounts.iter(), |it| vec![&it.id, &it.email, &it.user_name, &it.subject]);
+    let current = || accounts.iter().filter(|account| account.successor.is_empty());
+    let by_address = index(current().filter(|account| !account.bot), |account| vec![&account.email]);
+    let by_name = index(current(), |it| vec![&it.id, &it.email, &it.user_name, &it.subject]);
     let mut users_by_address: HashMap<String, usize> = HashMap::new();
     for address in users.iter().filter(|user| !user.is_bot).filter_map(|user| user.email.as_deref()) {
         *users_by_address.entry(fold_case(address)).or_default() += 1;
@@ -170,7 +204,8 @@ fn match_users(
         match by_address.get(&address).map(Vec::as_slice) {
             _ if user.is_bot => Err("is a bot"),
             _ if address.is_empty() => Err("has no e-mail address in the export"),
-            None => Err("no account has this address"),
+            None if users_by_address[&address] > 1 => Err("several users in the export have this address"),
+            None => Err(NO_ACCOUNT),
             // The address of an employee who has left may have been given to another.
             Some([account]) if user.is_deactivated && !account.inactive => {
                 Err("is deactivated in the export, but the account with this address is active")
@@ -247,7 +282,8 @@ mod tests {
         let (directory, id) = (tempfile::tempdir().unwrap(), "a.b \"c\"\n\u{7f}#");
         let user = User { name: "x\n\"U2\" = \"b\"".into(), ..user(id, None) };
         let account = Ok(account("a", ""));
-        let mapping = Mapping(vec![Participant { user, account, is_overridden: false, is_in_history: true }]);
+        let mapping =
+            Mapping(vec![Participant { user, account, is_overridden: false, is_new: false, is_in_history: true }]);
         let path = directory.path().join("map.toml");
         mapping.write(&path).unwrap();
         assert_eq!(read_overrides(Some(&path)).unwrap(), Overrides::from([(id.to_owned(), "a".to_owned())]));

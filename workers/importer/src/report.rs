@@ -56,7 +56,7 @@ pub struct Refused {
     pub room: String,
     /// The conversation's id in the export.
     pub conversation: String,
-    /// `rooms`, `members`, `messages`, `reactions`, `pins`, `files` or `archiving`.
+    /// `rooms`, `members`, `messages`, `reactions`, `pins`, `files`, `deletions` or `archiving`.
     pub kind: &'static str,
     /// The cluster's reason, such as `KEPT_APART`.
     pub reason: String,
@@ -87,6 +87,13 @@ pub struct Report {
     pub reactions: Outcomes,
     pub pins: Outcomes,
     pub files: Outcomes,
+    /// The messages that were deleted, because the export no longer has them.
+    pub deleted_messages: u64,
+    /// The messages that were taken out of the direct message of a user's earlier account.
+    pub moved_messages: u64,
+    /// The messages that an earlier import has filed under another user's account.
+    pub messages_of_other_accounts: u64,
+    pub removed_members: u64,
     pub rooms_without_members: Vec<String>,
     pub left_out: Vec<LeftOut>,
     pub unusable_records: Unusable,
@@ -131,6 +138,12 @@ impl Report {
             imported.push(count(&format!("{kind}_added_by_last_run"), outcomes.added));
         }
         imported.push(count("messages_edited_by_last_run", self.messages.edited));
+        let corrections = [
+            count("messages_deleted_by_last_run", self.deleted_messages),
+            count("messages_moved_by_last_run", self.moved_messages),
+            count("members_removed_by_last_run", self.removed_members),
+        ];
+        imported.extend(corrections.into_iter().filter(|entry| entry.count > 0));
         let mut reasons: BTreeMap<String, u64> =
             self.left_out.iter().map(|entry| (entry.reason.to_owned(), entry.count)).collect();
         for (refused, number) in &self.refused {

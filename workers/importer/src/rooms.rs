@@ -6,6 +6,7 @@ use hansard_client::v1::{ImportRoomRequest, ImportedAuthor, ImportedMember, Impo
 use hansard_domain::limits::MAX_GROUP_DM_MEMBERS;
 use hansard_import::{Conversation, ConversationKind, User};
 
+use super::earlier::Earlier;
 use super::mapping::Mapping;
 use super::survey::{self, Activity};
 
@@ -23,8 +24,12 @@ pub(super) struct Account {
 /// The accounts by the users' ids in the export.
 pub(super) type Accounts = HashMap<String, Account>;
 
-/// Returns the accounts of the matched users.
-pub(super) fn matched_accounts(mapping: &Mapping) -> Accounts {
+/// Returns the accounts of the matched users, and the locked accounts of the other authors.
+pub(super) fn accounts(mapping: &Mapping, earlier: &Earlier) -> Accounts {
+    let locked = mapping.placeholders().map(|user| {
+        let person = earlier.locked_id(&user.id);
+        (user.id.clone(), Account { person, role: Role::Unspecified, is_active: false, is_admin: false })
+    });
     let matched = mapping.0.iter().filter_map(|participant| {
         let (user, person) = (&participant.user, participant.account.as_ref().ok()?);
         let role = match user {
@@ -35,7 +40,7 @@ pub(super) fn matched_accounts(mapping: &Mapping) -> Accounts {
         let is_active = !person.inactive && !person.bot;
         Some((user.id.clone(), Account { person: person.id.clone(), role, is_active, is_admin: user.is_admin }))
     });
-    matched.collect()
+    matched.chain(locked).collect()
 }
 
 /// Returns the request for a conversation's room. It lists all members, in the order in which the cluster admits them.
@@ -124,6 +129,11 @@ fn owners<'a>(room: &Activity, accounts: &'a Accounts, members: &BTreeMap<&str, 
         _ => accounts.get(*id).is_some_and(|account| account.is_admin),
     };
     ids.iter().filter(may_manage).filter_map(eligible).collect()
+}
+
+/// Whether the export says who a conversation's members are. Slack may list none for an archived channel.
+pub(super) fn lists_members(conversation: &Conversation) -> bool {
+    !conversation.is_archived || !conversation.members.is_empty()
 }
 
 /// Returns the user under whose name a room is archived, because exports do not say who did it.

@@ -5,32 +5,32 @@ use std::time::Duration;
 
 use anyhow::{Result, anyhow};
 use futures_util::{StreamExt, TryStreamExt, stream};
-use hansard_client::v1::{ImportState, ImportedUser, Person, Role};
+use hansard_client::v1::{ImportState, ImportedUser, MatchedUser};
 use hansard_client::{Client, ClientError};
 use hansard_command::exit::Failure;
 use hansard_command::text::printable;
+use hansard_domain::limits::MAX_IMPORTED_USERS;
 use hansard_import::{Export, User};
 use prost_types::Timestamp;
 use tokio::signal::unix::{SignalKind, signal};
 use tokio::sync::mpsc;
 
 use super::batches::Reader;
+use super::earlier::Earlier;
 use super::input::Input;
-use super::mapping::{self, Mapping};
+use super::mapping::{Mapping, Participant};
 use super::report::{self, Report};
+use super::retry::retry;
 use super::review::Review;
-use super::rooms::{self, Account, Accounts};
-use super::send::{self, Importer};
+use super::send::{Baseline, Importer};
 use super::survey::{self, Survey};
 use super::uploads::UploadJournal;
-use super::{access, approval, progress};
+use super::{approval, progress, rooms};
 
 /// How long the client of a run must retry each request. This outlasts failovers and the restart of a router.
 pub const REQUEST_DEADLINE: Duration = Duration::from_secs(600);
 /// The rooms that are imported at the same time. Each may have ten unattached uploads, of the 50 that a user may have.
 const CONCURRENT_ROOMS: usize = 4;
-/// The most users in one request.
-const MAX_USERS: usize = 100;
 
 /// How a run has ended.
 pub enum Outcome {
@@ -47,20 +47,17 @@ pub enum Outcome {
 /// Fails before anything is written, for example if no approval covers the run. That error suggests `request_command`.
 pub async fn run(client: &Client, input: &Input, home: String, request_command: &str) -> Result<Outcome> {
     // This fails early for a user who may not import, before the export is read.
-    client.imports(1, "").await?;
+    let imports = approval::all(client).await?;
     let (export, survey) = survey::read(input, Vec::new()).await?;
-    let mut people = mapping::people(client).await?;
-    let mapping = Mapping::new(&survey, &people, &input.overrides)?;
-    let (imports, manifest) = (approval::all(client).await?, approval::manifest(input, &survey, &mapping));
+    let earlier = Earlier::fetch(client, &survey, &imports).await?;
+    let mapping = Mapping::new(&survey, &earlier, input)?;
+    let manifest = approval::manifest(input, &survey, &mapping);
     let import = approval::find(&imports, &manifest, &client.person(), request_command)?;
     if import.state() == ImportState::Finished {
         let report = Report { import: import.number, finished: true, already_finished: true, ..Report::default() };
         return Ok(Outcome::AlreadyFinished(report, import.ended));
     }
 
-    // Only an earlier import can have left members behind. A room's owners choose its bots.
-    let is_later = access::approved_imports(&imports, &survey).any(|other| other.number != import.number);
-    people.retain(|person| is_later && !person.inactive && !person.bot);
     let left_out = report::left_out(&survey.omitted);
     let rooms_without_members = Review::new(&survey, &mapping).rooms_without_members;
     let report = RefCell::new(Report {
@@ -74,7 +71,7 @@ pub async fn run(client: &Client, input: &Input, home: String, request_command: 
     let (mut interrupt, mut terminate) = (signal(SignalKind::interrupt())?, signal(SignalKind::terminate())?);
     let work = async {
         tokio::select! {
-            outcome = import_all(client, home, export, survey, &mapping, people, &report) => outcome,
+            outcome = import_all(client, home, export, survey, &mapping, &earlier, &report) => outcome,
             _ = interrupt.recv() => Err(anyhow!("stopped by SIGINT")),
             _ = terminate.recv() => Err(anyhow!("stopped by SIGTERM")),
         }
@@ -93,12 +90,13 @@ async fn import_all(
     export: Export,
     survey: Survey,
     mapping: &Mapping,
-    possible_members: Vec<Person>,
+    earlier: &Earlier,
     report: &RefCell<Report>,
 ) -> Result<()> {
-    let accounts = accounts(client, mapping, report).await?;
-    let files = export.files().map_err(survey::read_error)?;
-    let importer = Importer::new(client, home, files, UploadJournal::start(client).await?, possible_members, report);
+    prepare_accounts(client, mapping, earlier, report).await?;
+    let (accounts, files) = (rooms::accounts(mapping, earlier), export.files().map_err(survey::read_error)?);
+    let baseline = Baseline::new(earlier, &survey, &accounts);
+    let importer = Importer::new(client, home, files, UploadJournal::start(client).await?, baseline, report);
     let reader = Reader { export, rooms: survey.rooms, accounts, filter: survey.filter, operator: client.person() };
     let (queue, mut rooms) = mpsc::channel(1);
     let reading = tokio::task::spawn_blocking(move || reader.run(&queue));
@@ -118,22 +116,32 @@ async fn import_all(
     }
 }
 
-/// Creates the locked accounts, and returns the account of every user who has one.
-async fn accounts(client: &Client, mapping: &Mapping, report: &RefCell<Report>) -> Result<Accounts> {
-    let mut accounts = rooms::matched_accounts(mapping);
+/// Creates the locked and the new accounts, and records the matches.
+async fn prepare_accounts(
+    client: &Client,
+    mapping: &Mapping,
+    earlier: &Earlier,
+    report: &RefCell<Report>,
+) -> Result<()> {
     let (number, placeholders) = (report.borrow().import, mapping.placeholders().collect::<Vec<_>>());
-    for users in placeholders.chunks(MAX_USERS) {
+    for users in placeholders.chunks(MAX_IMPORTED_USERS) {
         let name = |user: &User| printable(&user.name).trim().to_owned();
         let request: Vec<_> =
             users.iter().map(|it| ImportedUser { source_id: it.id.clone(), name: name(it) }).collect();
-        let people = send::retry(async || client.import_users(number, request.clone()).await).await?;
-        for (user, person) in users.iter().zip(people) {
-            accounts.insert(
-                user.id.clone(),
-                Account { person, role: Role::Unspecified, is_active: false, is_admin: false },
-            );
-        }
+        retry(async || client.import_users(number, request.clone()).await).await?;
         report.borrow_mut().locked_accounts += users.len() as u64;
     }
-    Ok(accounts)
+    let to_request = |Participant { user, account, is_new, .. }: &Participant| {
+        let unmatched = MatchedUser { source_id: user.id.clone(), ..MatchedUser::default() };
+        match account.clone() {
+            Ok(account) if *is_new => Some(MatchedUser { email: account.email, name: account.name, ..unmatched }),
+            Ok(account) => Some(MatchedUser { person: account.id, ..unmatched }),
+            Err(_) => earlier.has_match(&user.id).then_some(unmatched),
+        }
+    };
+    let matches: Vec<_> = mapping.0.iter().filter(|_| earlier.can_repair).filter_map(to_request).collect();
+    for users in matches.chunks(MAX_IMPORTED_USERS) {
+        retry(async || client.match_users(number, users.to_vec()).await).await?;
+    }
+    Ok(())
 }

@@ -1,37 +1,33 @@
 //! Creates a room, uploads its files and sends its items, one request after the other.
 
+mod repair;
+
 use std::cell::RefCell;
 use std::collections::HashSet;
 use std::io::Cursor;
-use std::time::Duration;
 
 use anyhow::{Context, Result};
-use hansard_client::v1::{
-    ImportItem, ImportItemKind, ImportItemsRequest, ImportItemsResponse, ImportRoomRequest, ImportedMember, Person,
-    Role, Visibility, Zone,
-};
+use hansard_client::v1::{ImportItem, ImportItemKind, ImportItemsRequest, ImportItemsResponse, ImportRoomRequest};
 use hansard_client::{Client, ClientError};
 use hansard_command::text::printable;
 use hansard_domain::Refusal;
 use hansard_import::{File, Files};
 use tokio::sync::Semaphore;
 
+pub(super) use self::repair::Baseline;
 use super::batches::{Batch, RoomQueue};
+use super::history::{self, History};
 use super::mapping::account_name;
+use super::members::MAX_MEMBERS;
 use super::report::{BlockedRoom, Refused, Report};
+use super::retry::{is_among, retry};
 use super::survey;
 use super::uploads::UploadJournal;
 
-/// The most members in one request.
-const MAX_MEMBERS: usize = 500;
 /// The most users that the advice for one room names.
 const MAX_NAMED_USERS: usize = 20;
 /// The MiB of files that are in memory at once. A larger file is uploaded by itself.
 const FILE_MEMORY_MIB: u32 = 128;
-/// How often, and after which pause, a request is repeated after a temporary refusal that the SDK does not retry.
-const MAX_ATTEMPTS: u32 = 600;
-const RETRY_PAUSE: Duration = Duration::from_secs(1);
-const TEMPORARY: [Refusal; 3] = [Refusal::PolicyChanged, Refusal::RateLimited, Refusal::StaleEpoch];
 /// The refusals that concern only one conversation. Any other refusal of a whole request stops the import.
 const OF_ONE_ROOM: [Refusal; 9] = [
     Refusal::RoomExists,
@@ -45,21 +41,6 @@ const OF_ONE_ROOM: [Refusal; 9] = [
     Refusal::TooManyMembers,
 ];
 
-fn is_among(error: &ClientError, refusals: &[Refusal]) -> bool {
-    matches!(error, ClientError::Refused(detail) if refusals.iter().any(|refusal| refusal.reason() == detail.reason))
-}
-
-/// Repeats a call while the cluster refuses it for a temporary reason.
-pub(super) async fn retry<T>(call: impl AsyncFn() -> Result<T, ClientError>) -> Result<T, ClientError> {
-    for _ in 1..MAX_ATTEMPTS {
-        match call().await {
-            Err(error) if is_among(&error, &TEMPORARY) => tokio::time::sleep(RETRY_PAUSE).await,
-            outcome => return outcome,
-        }
-    }
-    call().await
-}
-
 /// What the rooms of one run share.
 pub(super) struct Importer<'a> {
     client: &'a Client,
@@ -68,8 +49,7 @@ pub(super) struct Importer<'a> {
     files: Files,
     file_memory: Semaphore,
     uploads: UploadJournal,
-    /// The users who may already be members of the rooms.
-    possible_members: Vec<Person>,
+    baseline: Baseline<'a>,
     report: &'a RefCell<Report>,
 }
 
@@ -79,27 +59,22 @@ impl<'a> Importer<'a> {
         home: String,
         files: Files,
         uploads: UploadJournal,
-        possible_members: Vec<Person>,
+        baseline: Baseline<'a>,
         report: &'a RefCell<Report>,
     ) -> Self {
         let (number, file_memory) = (report.borrow().import, Semaphore::new(FILE_MEMORY_MIB as usize));
-        Self { client, number, home, files, file_memory, uploads, possible_members, report }
+        Self { client, number, home, files, file_memory, uploads, baseline, report }
     }
 
     pub(super) async fn import_room(&self, mut queue: RoomQueue) -> Result<()> {
-        let conversation = queue.request.conversation.clone();
-        let mut room = RoomWriter {
-            importer: self,
-            name: &queue.name,
-            conversation,
-            id: String::new(),
-            refusal: None,
-            extra_members: Vec::new(),
-        };
+        let mut room = RoomWriter::new(self, &queue.name, queue.request.conversation.clone());
         let context = || format!("cannot import the conversation \"{}\"", printable(&queue.name));
+        (queue.request.import_number, queue.request.home) = (self.number, self.home.clone());
+        room.compare(&mut queue.request, queue.lists_members, queue.pair.as_ref()).await.with_context(context)?;
         room.create(queue.request).await.with_context(context)?;
         while let Some(batch) = queue.batches.recv().await {
             let Some(batch) = batch else {
+                room.remove_outdated().await.with_context(context)?;
                 self.report.borrow_mut().rooms += u64::from(room.refusal.is_none());
                 break;
             };
@@ -117,10 +92,33 @@ struct RoomWriter<'a> {
     /// Why the cluster accepts nothing more for this room. The remaining items are only counted.
     refusal: Option<String>,
     /// The room's members who could not read the conversation when it was exported.
-    extra_members: Vec<&'a Person>,
+    extra_members: Vec<String>,
+    /// What earlier imports have added to the room.
+    history: History,
+    /// What they have added to the direct messages of the users' earlier accounts.
+    former_rooms: Vec<History>,
+    /// Whether all messages in those rooms belong to this conversation.
+    is_only_conversation: bool,
+    /// The export's ids of the messages that the cluster has refused.
+    refused_messages: HashSet<String>,
 }
 
 impl<'a> RoomWriter<'a> {
+    fn new(importer: &'a Importer<'a>, name: &'a str, conversation: String) -> Self {
+        Self {
+            importer,
+            name,
+            conversation,
+            id: String::new(),
+            refusal: None,
+            extra_members: Vec::new(),
+            history: History::default(),
+            former_rooms: Vec::new(),
+            is_only_conversation: true,
+            refused_messages: HashSet::new(),
+        }
+    }
+
     fn count_refused(&self, kind: &'static str, reason: &str) {
         let (room, conversation, reason) = (self.name.to_owned(), self.conversation.clone(), reason.to_owned());
         let mut report = self.importer.report.borrow_mut();
@@ -157,9 +155,7 @@ impl<'a> RoomWriter<'a> {
 
     async fn create(&mut self, mut request: ImportRoomRequest) -> Result<()> {
         let importer = self.importer;
-        let outsiders = self.outsiders(&request);
         let mut members = std::mem::take(&mut request.members).into_iter();
-        (request.import_number, request.home) = (importer.number, importer.home.clone());
         loop {
             request.members = members.by_ref().take(MAX_MEMBERS).collect();
             let outcome = retry(async || importer.client.import_room(&request).await).await;
@@ -167,32 +163,9 @@ impl<'a> RoomWriter<'a> {
             response.refused.iter().for_each(|refused| self.count_refused("members", &refused.reason));
             self.id = response.room;
             if members.as_slice().is_empty() {
-                break;
+                return Ok(());
             }
         }
-        // An operator cannot list a private room's members, but the cluster says which silent non-members it has.
-        for outsiders in outsiders.chunks(MAX_MEMBERS) {
-            let silent =
-                |person: &&Person| ImportedMember { person: person.id.clone(), silent: true, ..Default::default() };
-            request.members = outsiders.iter().map(silent).collect();
-            let outcome = retry(async || importer.client.import_room(&request).await).await;
-            let Some(response) = self.unless_refused(outcome)? else { break };
-            let members = response.refused.iter().filter(|it| it.reason == Refusal::AlreadyMember.reason());
-            self.extra_members.extend(members.filter_map(|it| outsiders.get(it.index as usize)));
-        }
-        Ok(())
-    }
-
-    /// Returns the users who must not be members of a room when it gets more history.
-    fn outsiders(&self, request: &ImportRoomRequest) -> Vec<&'a Person> {
-        let members = request.members.iter().filter(|member| member.role() != Role::Unspecified);
-        let members: HashSet<&String> = members.map(|member| &member.person).collect();
-        let needs_membership = |person: &Person| match request.visibility() {
-            Visibility::Direct => false,
-            Visibility::Public => person.zone() == Zone::Outside,
-            _ => true,
-        };
-        self.importer.possible_members.iter().filter(|it| needs_membership(it) && !members.contains(&it.id)).collect()
     }
 
     /// Stops writing to the room if its extra members would read anything new in these items.
@@ -207,7 +180,9 @@ impl<'a> RoomWriter<'a> {
         let reason = Refusal::AlreadyMember.reason();
         self.count_refused("rooms", reason);
         self.refusal = Some(reason.to_owned());
-        let names: Vec<&str> = self.extra_members.iter().take(MAX_NAMED_USERS).map(|it| account_name(it)).collect();
+        let people = &self.importer.baseline.earlier.people;
+        let named = self.extra_members.iter().take(MAX_NAMED_USERS);
+        let names: Vec<&str> = named.map(|id| people.get(id).map_or(id.as_str(), account_name)).collect();
         let more = if self.extra_members.len() > names.len() { " and others" } else { "" };
         self.block(format!(
             "the room has members whom the export does not list: {}{more}; an owner must remove them with \
@@ -221,7 +196,7 @@ impl<'a> RoomWriter<'a> {
     /// Sends a batch. A message's files are uploaded just before the message is sent, because a user can have only a
     /// few unattached uploads.
     async fn write(&mut self, batch: Batch) -> Result<()> {
-        let Batch { mut items, files, .. } = batch;
+        let Batch { mut items, files, .. } = self.reconcile(batch);
         self.protect_from_extra_members(&items).await?;
         let with_files: Vec<ImportItem> = files.iter().map(|(position, _)| items[*position].clone()).collect();
         let dry_run = self.call(&self.request(with_files, true)).await?.unwrap_or_default();
@@ -238,10 +213,32 @@ impl<'a> RoomWriter<'a> {
                 self.send(part).await?;
                 sent = position + 1;
             } else {
-                self.importer.report.borrow_mut().files.already_present += files.len() as u64;
+                let missing = self.history.missing_files(&items[position - sent], &files);
+                self.importer.report.borrow_mut().files.already_present += (files.len() - missing.len()) as u64;
+                if !missing.is_empty() {
+                    self.add_files(history::files_item(&items[position - sent], &missing), missing).await?;
+                }
             }
         }
         self.send(items).await
+    }
+
+    /// Adds the files that an imported message lacks.
+    async fn add_files(&mut self, mut item: ImportItem, files: Vec<File>) -> Result<()> {
+        if !self.importer.baseline.earlier.can_repair {
+            files.iter().for_each(|_| self.count_refused("files", Refusal::LevelTooLow.reason()));
+            return Ok(());
+        }
+        self.protect_from_extra_members(std::slice::from_ref(&item)).await?;
+        let dry_run = self.call(&self.request(vec![item.clone()], true)).await?.unwrap_or_default();
+        let refusal = self.refusal.as_ref().or(dry_run.refused.first().map(|refused| &refused.reason));
+        for file in files {
+            match refusal {
+                None if !dry_run.added.is_empty() => item.files.extend(self.upload(file).await?),
+                _ => self.count("files", refusal.map_or(Outcome::Present, |reason| Outcome::Refused(reason))),
+            }
+        }
+        if item.files.is_empty() { Ok(()) } else { self.send(vec![item]).await }
     }
 
     /// Uploads a file, and returns its reference. Returns `None` if the file is too large for the cluster.
@@ -284,8 +281,8 @@ impl<'a> RoomWriter<'a> {
     async fn send(&mut self, items: Vec<ImportItem>) -> Result<()> {
         let request = self.request(items, false);
         let response = self.call(&request).await?.unwrap_or_default();
-        let mut outcomes =
-            vec![self.refusal.as_deref().map_or(Outcome::Present, Outcome::Refused); request.items.len()];
+        let refusal = self.refusal.clone();
+        let mut outcomes = vec![refusal.as_deref().map_or(Outcome::Present, Outcome::Refused); request.items.len()];
         let added = response.added.iter().map(|index| (index, Outcome::Added));
         let edited = response.edited.iter().map(|index| (index, Outcome::Edited));
         let refused = response.refused.iter().map(|refused| (&refused.index, Outcome::Refused(&refused.reason)));
@@ -293,13 +290,22 @@ impl<'a> RoomWriter<'a> {
             *outcomes.get_mut(*index as usize).context("the response refers to an item that was not sent")? = outcome;
         }
         for ((item, outcome), index) in request.items.iter().zip(outcomes).zip(0_u32..) {
-            let kind = match item.kind() {
-                ImportItemKind::Message | ImportItemKind::Unspecified => "messages",
-                ImportItemKind::Reaction => "reactions",
-                ImportItemKind::Pin => "pins",
-                ImportItemKind::Archive => "archiving",
-            };
-            self.count(kind, outcome);
+            match (item.kind(), outcome) {
+                (ImportItemKind::Message | ImportItemKind::Unspecified, _) => self.count("messages", outcome),
+                (ImportItemKind::Reaction, _) => self.count("reactions", outcome),
+                (ImportItemKind::Pin, _) => self.count("pins", outcome),
+                (ImportItemKind::Archive, _) => self.count("archiving", outcome),
+                (ImportItemKind::Deletion, Outcome::Added) => self.importer.report.borrow_mut().deleted_messages += 1,
+                (ImportItemKind::Moved, Outcome::Added) => self.importer.report.borrow_mut().moved_messages += 1,
+                (ImportItemKind::Deletion | ImportItemKind::Moved, _) => self.count("deletions", outcome),
+                (ImportItemKind::Files, _) => {}
+            }
+            if item.kind() == ImportItemKind::Message
+                && matches!(outcome, Outcome::Refused(_))
+                && !self.former_rooms.is_empty()
+            {
+                self.refused_messages.insert(item.source_id.clone());
+            }
             if !item.files.is_empty() {
                 self.importer.uploads.remove(&item.files);
                 let mut barred = response.refused_files.iter().filter(|refused| refused.index == index);

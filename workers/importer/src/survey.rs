@@ -19,6 +19,8 @@ use super::progress;
 
 /// The reason under which the reader counts attachments whose content the export lacks.
 const MISSING_FILES: &str = "missing_files";
+/// The reason for messages in a directory that belongs to no conversation.
+const UNLISTED_MESSAGES: &str = "unlisted_messages";
 /// The reason for attachments that exceed the size limit.
 const OVERSIZED_FILES: &str = "oversized_files";
 
@@ -168,6 +170,11 @@ impl Survey {
     /// Returns the number of attachments whose content the export lacks.
     pub(super) fn missing_files(&self) -> u64 {
         self.omitted.count(MISSING_FILES)
+    }
+
+    /// Whether every message of the export could be read, so that one which is missing was deleted.
+    pub(super) fn is_complete(&self) -> bool {
+        self.unusable.count() == 0 && self.omitted.count(UNLISTED_MESSAGES) == 0
     }
 
     fn read_conversation(

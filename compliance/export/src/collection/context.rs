@@ -62,6 +62,7 @@ pub(super) async fn readers<C: Cluster>(
                 to_seq,
                 to: to.clone(),
                 reads_from_seq: None,
+                reads_to_seq: None,
             });
         }
     }
@@ -80,6 +81,7 @@ fn later_reader_period(reader: v1::LaterReader) -> MembershipPeriod {
         to_seq: Some(reader.joined_seq + 1),
         to: Some(time),
         reads_from_seq: Some(reader.reads_from_seq),
+        reads_to_seq: None,
     }
 }
 

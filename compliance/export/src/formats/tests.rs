@@ -40,6 +40,7 @@ fn manifest(members: &[PersonId]) -> Manifest {
         to_seq: None,
         to: None,
         reads_from_seq: None,
+        reads_to_seq: None,
     };
     Manifest {
         cluster: "08".to_owned(),

@@ -204,6 +204,9 @@ impl AccountAction {
             Self::Social(SocialAction::EraseProfile { .. }) => GOVERNED_CONTENT,
             Self::Social(_) => SOCIAL,
             Self::Push(action) => action.min_level(),
+            Self::Import(ImportAction::MatchUser { .. }) | Self::RequestApproval(ApprovalAction::WithdrawImport(_)) => {
+                crate::level::IMPORT_REPAIRS
+            }
             Self::Import(_) | Self::RequestApproval(ApprovalAction::Import(_)) => IMPORTS,
             _ => ACCOUNTS,
         }

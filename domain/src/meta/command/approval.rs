@@ -99,7 +99,7 @@ const fn of_account(action: &AccountAction) -> Approval {
         | AccountAction::Invitation(
             InvitationAction::RequestLink { .. } | InvitationAction::CreateLink { .. } | InvitationAction::SetGuestEnd { .. },
         )
-        | AccountAction::Import(ImportAction::End { .. } | ImportAction::AddUser { .. })
+        | AccountAction::Import(ImportAction::End { .. } | ImportAction::AddUser { .. } | ImportAction::MatchUser { .. })
         | AccountAction::Social(
             SocialAction::SetAvatar { .. }
             | SocialAction::RemoveAvatar { .. }

@@ -32,13 +32,24 @@ action_enum! {
         source_id: String,
         name: String,
     } makes AccountImported;
+
+    /// Records which account a user of the other messenger has. Their earlier history is handed to that account.
+    MatchUser {
+        number: u64,
+        /// The id that the user's locked account has, or would have.
+        imported_user: PersonId,
+        /// The account. It equals `imported_user` if the user has none.
+        person: PersonId,
+        /// Empty for other messengers, whose ids are names.
+        slack_id: String,
+    } makes UserMatched;
 }
 
 impl ImportAction {
     /// Returns the user whom the action affects.
     pub const fn person(&self) -> Option<PersonId> {
         match self {
-            Self::AddUser { person, .. } => Some(*person),
+            Self::AddUser { person, .. } | Self::MatchUser { person, .. } => Some(*person),
             Self::Request { .. } | Self::End { .. } => None,
         }
     }
@@ -72,6 +83,13 @@ impl ImportAction {
                     texts.extend(counts.iter().map(|ImportCount { name, count }| format!("{list}.{name}={count}")));
                 }
                 texts
+            }
+            Self::MatchUser { number, imported_user, slack_id, .. } => {
+                vec![
+                    format!("import={number}"),
+                    format!("imported_user={imported_user}"),
+                    format!("slack_id={slack_id}"),
+                ]
             }
             Self::AddUser { number, source_id, name, .. } => {
                 vec![format!("import={number}"), format!("source_id={source_id}"), format!("name={name}")]

@@ -52,6 +52,7 @@ fn check_request(cx: &mut Cx<'_, '_>, action: ApprovalAction) -> Checked {
         ApprovalAction::ResetPassword(person) => roles::check_can_reset(cx, person)?,
         // These requests are only created implicitly, by an attempt to revoke the tokens or together with the import.
         ApprovalAction::EndTokens(_) | ApprovalAction::Import(_) => Err(Refusal::InvalidAction),
+        ApprovalAction::WithdrawImport(import) => imports::check_withdrawal(cx, import)?,
         ApprovalAction::LockOut(_) | ApprovalAction::ChangeSignIns(_) => directory_token::check_request(cx, action)?,
         ApprovalAction::ActivatePolicy { version } => require(policy::can_activate(cx.stage, version)?),
         ApprovalAction::DeclareLost { ordinal, unconfine } => lost_shards::check(cx, ordinal, unconfine),
@@ -129,6 +130,7 @@ fn settle(cx: &mut Cx<'_, '_>, request: &ApprovalRequest, approve: bool) -> Chec
         | ApprovalAction::SetMinRetention { .. }
         | ApprovalAction::EraseEarly(_) => audit::settle(cx, &request.action, approve)?,
         _ if !approve => Ok(()),
+        ApprovalAction::WithdrawImport(import) => imports::withdraw(cx, import)?,
         ApprovalAction::SetOperator { person, operator } => apply_role(cx, person, Attribute::Operator, operator)?,
         ApprovalAction::SetOfficer { person, officer } => apply_role(cx, person, Attribute::Officer, officer)?,
         ApprovalAction::ActivatePolicy { version } => policy::activate(cx, version)?,

@@ -6,11 +6,12 @@ use super::{directory_token, enrolment, expiry, revocation, roles};
 use crate::base::ids::PersonId;
 use crate::base::kind::Kind;
 use crate::base::refusal::Refusal;
-use crate::level::{GOVERNED_CONTENT, STATUSES, TWO_PERSON_RULE, WITHDRAWN_ACCESS};
+use crate::level::{GOVERNED_CONTENT, IMPORT_REPAIRS, STATUSES, TWO_PERSON_RULE, WITHDRAWN_ACCESS};
 use crate::limits::MAX_NOTES_BYTES;
 use crate::meta::context::{Checked, Cx};
 use crate::meta::model::account::{Account, NotesKind, decode_notes, encode_notes};
 use crate::meta::model::attributes::{Attribute, Attributes};
+use crate::meta::model::import::EXPECTED_ISSUER;
 use crate::meta::model::policy::segments::Zone;
 use crate::meta::rows::account_index::{check_unique, put};
 use crate::meta::rows::audit;
@@ -120,7 +121,8 @@ pub(in crate::meta) fn make(
     }
     let empty = Account::default();
     let mut first = empty.attributes.changed(attributes);
-    if enrolled_id.is_none() && directory_token::is_token(cx)? {
+    let is_expected = cx.level >= IMPORT_REPAIRS && issuer == EXPECTED_ISSUER;
+    if enrolled_id.is_none() && (is_expected || directory_token::is_token(cx)?) {
         first.set(Attribute::Awaited, subject_key(issuer, subject));
     }
     if cx.level >= GOVERNED_CONTENT && first.has(Attribute::Email) {

@@ -78,6 +78,8 @@ pub enum ApprovalAction {
     },
     /// Lets the requester run the import with this number, which is also that of the request. Requires feature level 4.
     Import(u64),
+    /// Lets any operator remove what the import with this number has added. Requires feature level 5.
+    WithdrawImport(u64),
 }
 
 impl ApprovalAction {
@@ -100,7 +102,9 @@ impl ApprovalAction {
     /// Whether the request is listed as an audit event: it is a compliance change, could expose a user's messages,
     /// locks a user out, or adds history.
     pub(in crate::meta) const fn is_audit_event(&self) -> bool {
-        self.is_compliance() || self.is_from_directory() || matches!(self, Self::ResetPassword(_) | Self::Import(_))
+        self.is_compliance()
+            || self.is_from_directory()
+            || matches!(self, Self::ResetPassword(_) | Self::Import(_) | Self::WithdrawImport(_))
     }
 
     pub(in crate::meta) fn encode_to(&self, out: &mut Vec<u8>) {
@@ -184,6 +188,10 @@ impl ApprovalAction {
                 out.put_u8(18);
                 plan.put(out);
             }
+            Self::WithdrawImport(number) => {
+                out.put_u8(26);
+                number.put(out);
+            }
             Self::Import(number) => {
                 out.put_u8(20);
                 number.put(out);
@@ -220,6 +228,7 @@ impl ApprovalAction {
             21 => Ok(Self::SetShard { ordinal: r.u16()?, change: Field::read(r)? }),
             22 => Ok(Self::RemoveOffice(Field::read(r)?)),
             25 => Ok(Self::DeclareLost { ordinal: Field::read(r)?, unconfine: Field::read(r)? }),
+            26 => Ok(Self::WithdrawImport(Field::read(r)?)),
             _ => Err(r.malformed()),
         }
     }

@@ -155,6 +155,10 @@ attributes! {
     InvitedBy = 89, Form::Id;
     /// When an e-mailed link was last requested, in microseconds UTC. A link has it if it was e-mailed.
     LinkRequested = 90, Form::Number;
+    /// The user to whom an import has handed this account's history.
+    Successor = 91, Form::Id;
+    /// The user's id in Slack, by which existing alerts mention them.
+    SlackId = 92, Form::Text(128);
 }
 
 impl Attribute {

@@ -49,6 +49,14 @@ coded! {
         count: u64,
     }
 
+    /// The accounts that imports have matched a user of another messenger to.
+    struct ImportedUser {
+        /// The current account. Without one, it is the id of the user's locked account.
+        person: PersonId,
+        /// The earlier accounts, oldest first, apart from the locked account.
+        former: Vec<PersonId>,
+    }
+
     /// An import. Its key is the number of its approval request.
     struct Import {
         manifest: Manifest,
@@ -121,8 +129,21 @@ pub(in crate::meta) fn is_line(text: &str, max: usize) -> bool {
 /// Derives the id of the locked account for a user of another messenger. Every export of the workspace gives the same
 /// id.
 pub fn locked_account_id(source: &str, workspace: &str, source_id: &str) -> PersonId {
+    derive_id(&["hansard imported user", source, workspace, source_id])
+}
+
+/// The issuer of the accounts that an import creates for users who have yet to sign in. It issues no tokens.
+pub const EXPECTED_ISSUER: &str = "mailto:";
+
+/// Derives the id of the account that awaits the first sign-in with an e-mail address.
+pub fn expected_account_id(email: &str) -> PersonId {
+    // Unicode case folding would let a lookalike claim the account.
+    derive_id(&["hansard expected user", &email.trim().to_ascii_lowercase()])
+}
+
+fn derive_id(parts: &[&str]) -> PersonId {
     let mut input = Vec::new();
-    for part in ["hansard imported user", source, workspace, source_id] {
+    for part in parts {
         input.put_blob(part.as_bytes());
     }
     PersonId::from_bytes(*sha256(&input).first_chunk().expect("a hash has 32 bytes"))

@@ -64,6 +64,10 @@ pub(crate) mod row_kind {
     /// Keyed by time and request number: the approved requests to add a user to a room.
     pub(crate) const ADMISSION: u8 = 34;
     // 36 is the row of `crate::model::group_link`.
+    /// Keyed by the id of a user's locked account, which need not exist: the accounts that imports have matched them to.
+    pub(crate) const IMPORTED_USER: u8 = 37;
+    /// Keyed by the number of an import: when its withdrawal was approved.
+    pub(crate) const WITHDRAWN_IMPORT: u8 = 38;
 }
 
 pub(crate) fn key(row_kind: u8, id: &[u8; 16]) -> [u8; 17] {

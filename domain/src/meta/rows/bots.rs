@@ -50,7 +50,8 @@ pub fn transferred_bots<R: Rows>(rows: &R, owner: PersonId) -> Result<Vec<Person
     for bot in linked(rows, row_kind::OWNED_BOT, owner)? {
         let account =
             rows.get(Table::Account, bot.as_bytes())?.map(|row| expect_intact(Account::decode(&row), Table::Account));
-        found.extend(account.filter(|account| account.attributes.id(Attribute::Owner) != Some(owner)).map(|_| bot));
+        let new_owner = account.and_then(|account| account.attributes.id(Attribute::Owner));
+        found.extend(new_owner.filter(|other| *other != owner).map(|_| bot));
     }
     Ok(found)
 }
@@ -72,7 +73,7 @@ pub(in crate::meta) fn is_at_limit(cx: &Cx<'_, '_>) -> Result<bool, ReadFailed> 
     Ok(cx.view.level() >= GOVERNED_CONTENT && bots_of(cx.stage, cx.actor)?.len() >= MAX_BOTS_A_PERSON)
 }
 
-/// Updates the index when an account gets an owner, or is merged into another account.
+/// Updates the index when an account gets an owner or a successor, or is merged into another account.
 pub(super) fn update(
     cx: &mut Cx<'_, '_>,
     person: PersonId,
@@ -84,7 +85,7 @@ pub(super) fn update(
         return Ok(());
     }
     let new = |attribute| after.id(attribute).filter(|id| before.id(attribute) != Some(*id));
-    let (owner, bots) = match (new(Attribute::Owner), new(Attribute::Joined)) {
+    let (owner, bots) = match (new(Attribute::Owner).or(new(Attribute::Successor)), new(Attribute::Joined)) {
         (Some(owner), _) => (owner, BTreeSet::from([person])),
         (None, Some(successor)) => (successor, bots_of(cx.stage, person)?),
         (None, None) => return Ok(()),

@@ -18,6 +18,10 @@ impl Action {
                 | Self::ImportPin { .. }
                 | Self::ImportTopic { .. }
                 | Self::ImportArchive { .. }
+                | Self::ImportLateMember { .. }
+                | Self::ImportRemoval { .. }
+                | Self::ImportDeletion { .. }
+                | Self::ImportPrivate { .. }
         )
     }
 
@@ -25,7 +29,10 @@ impl Action {
     /// ids from the export, because those can be user names.
     pub fn imported_content(&self, base: Content, claim: &Claim, written_us: Option<i64>) -> Content {
         let imported = match self {
-            Self::ImportMember { .. } | Self::ImportPin { .. } | Self::ImportArchive { .. } => {
+            Self::ImportMember { .. }
+            | Self::ImportLateMember { .. }
+            | Self::ImportPin { .. }
+            | Self::ImportArchive { .. } => {
                 Claim { source: claim.source.clone(), import: claim.import, ..Claim::default() }.format()
             }
             _ => claim.format(),

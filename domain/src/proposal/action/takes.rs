@@ -46,6 +46,7 @@ pub(super) const REASON: Takes = Takes::only(&[Value::Reason], &[]);
 /// The seqs to erase, and the legal reason.
 pub(super) const ERASED: Takes = Takes::only(&[Value::Gone, Value::Reason], &[]);
 pub(super) const EXPIRED: Takes = Takes::only(&[Value::Gone], &[Value::Through]);
+pub(super) const SEQS: Takes = Takes::only(&[Value::Gone], &[]);
 /// The review queue numbers of held texts to erase, and an optional legal reason.
 pub(super) const UNPOSTED: Takes = Takes::only(&[Value::Gone], &[Value::Reason]);
 pub(super) const VERDICT: Takes = Takes::only(&[Value::Verdict], &[]);

@@ -19,7 +19,7 @@ pub struct LaterReader {
     pub joined_seq: u64,
     /// The time of joining, in microseconds UTC.
     pub joined_us: i64,
-    /// They could read all entries from this seq up to `joined_seq`.
+    /// They could read all entries from this seq up to the one in question.
     pub reads_from_seq: u64,
 }
 
@@ -40,16 +40,24 @@ pub fn later_readers<R: Rows>(
     let (mut joins, mut left, mut next) = (Vec::new(), MAX_VISITED_ROWS, None);
     entry_index::visit(rows, room, Selector::Membership(room), (after + 1, head), false, &mut |at, row| {
         if matches!(row.kind, Kind::Joined | Kind::Invited) && in_scope(&views, at, &row) {
-            joins.push((at, row.person.unwrap_or(row.actor), row.role.unwrap_or(Role::Member), row.time_us));
+            joins.push((
+                at,
+                row.person.unwrap_or(row.actor),
+                row.role.unwrap_or(Role::Member),
+                row.time_us,
+                row.target,
+            ));
         }
         left -= 1;
         next = (left == 0).then_some(at);
         left > 0
     })?;
     let mut found = Vec::new();
-    for (joined_seq, person, role, joined_us) in joins {
+    for (joined_seq, person, role, joined_us, last_seq) in joins {
         let Some(member) = crate::read::member(rows, room, person)? else { continue };
-        let seen = member.intervals.iter().find(|seen| seen.from <= seq && seen.to.is_none_or(|to| joined_seq <= to));
+        // An import can show a member the history up to `last_seq` only.
+        let end = last_seq.filter(|last| seq <= *last).unwrap_or(joined_seq);
+        let seen = member.intervals.iter().find(|seen| seen.from <= seq && seen.to.is_none_or(|to| end <= to));
         found.extend(seen.map(|seen| LaterReader { person, role, joined_seq, joined_us, reads_from_seq: seen.from }));
     }
     Ok((found, next))

@@ -440,6 +440,7 @@ fn view<R: Rows>(rows: &R, id: RoomId, room: &Room) -> Result<RoomView, R::Error
         posting_restricted: false,
         awaits_message: false,
         joined_by_import: false,
+        is_open_archive: false,
         abandoned: false,
         head: room.head,
         created_us: room.created_us,

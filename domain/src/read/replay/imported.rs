@@ -4,6 +4,7 @@
 use super::{DELETED, LostEntry, Plan};
 use crate::base::ids::RoomId;
 use crate::base::kind::Kind;
+use crate::level::IMPORT_REPAIRS;
 use crate::model::content::Content;
 use crate::model::member::Member;
 use crate::model::room::Visibility;
@@ -22,6 +23,8 @@ pub(super) fn plan<R: Rows>(rows: &R, room: RoomId, lost: &LostEntry) -> Result<
         (Kind::Imported, _, Some(claim)) => imported::has_begun(rows, room, claim.import)?,
         (Kind::Joined, ..) => crate::read::member(rows, room, header.actor)?.as_ref().is_some_and(Member::was_admitted),
         (Kind::Left, ..) => crate::read::member(rows, room, header.actor)?.is_some(),
+        (Kind::Removed, ..) => !crate::read::member(rows, room, header.actor)?.as_ref().is_some_and(Member::is_current),
+        (Kind::MadePrivate | Kind::Redaction, ..) => false,
         (Kind::Edit, Some(item), Some(claim)) => {
             lost.deleted || imported::status(rows, room, item, claim.edited_us)? == Status::Present
         }
@@ -40,6 +43,12 @@ pub(super) fn plan<R: Rows>(rows: &R, room: RoomId, lost: &LostEntry) -> Result<
             Action::ImportRoom { room, visibility, peer: header.person, role: header.role }
         }
         (Kind::Imported, _) => Action::BeginImport { room },
+        (Kind::Joined, _) if let Some(role) = header.role.filter(|_| header.level >= IMPORT_REPAIRS) => {
+            Action::ImportLateMember { room, role, reads_all: false }
+        }
+        (Kind::Removed, _) => Action::ImportRemoval { room },
+        (Kind::MadePrivate, _) => Action::ImportPrivate { room },
+        (Kind::Redaction, Some(item)) => Action::ImportDeletion { room, item, is_moved: false },
         (Kind::Joined | Kind::Left, _) => Action::ImportMember { room, role: header.role },
         (Kind::Message | Kind::Reply, parent) => Action::ImportMessage { room, parent },
         (Kind::Edit, Some(item)) => Action::ImportEdit { room, item },

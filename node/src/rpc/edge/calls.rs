@@ -239,6 +239,8 @@ fn in_shard<'a>(node: &'a Arc<Node>, shard: &'a ShardHandle, principal: Principa
         }
         Call::ImportRoom(params) => handler(imports::room(node, shard, principal, params), Outcome::Response),
         Call::ImportItems(params) => handler(imports::items(node, shard, principal, params), Outcome::Response),
+        Call::PreviewImportRoom(params) => handler(imports::preview(node, shard, principal, params), Outcome::Response),
+        Call::WithdrawImport(params) => handler(imports::withdraw(node, shard, principal, params), Outcome::Response),
 
         Call::ReadFile(params) => handler(history::read_file(node, shard, principal, params), Outcome::File),
         Call::CheckRooms(params) => handler(policy::check_rooms(node, shard, principal, params), Outcome::SplitRooms),

@@ -14,7 +14,7 @@ use crate::export::Catalogue;
 use crate::json::{self, Record};
 use crate::limits::{MAX_CONVERSATION_ID_BYTES, MAX_CONVERSATIONS, MAX_MEMBERSHIPS, MAX_NAME_BYTES, MAX_TOPIC_BYTES};
 use crate::model::{Conversation, ConversationKind, Restriction, Source, User};
-use crate::{omission, post, text, users};
+use crate::{omission, text, users};
 
 const NO_CONVERSATION: &str = "the thread names no valid channel or members";
 
@@ -96,9 +96,6 @@ impl<'a> Loader<'a> {
 
     /// Adds all posts of a thread, or none.
     fn add_thread(&mut self, root: PostRecord, position: usize) -> Result<(), Problem> {
-        if let Some((user, time_us)) = departure(&root) {
-            self.catalogue.note_departure(position, user, time_us);
-        }
         let (length, earlier) = (self.reader.posts[position].len(), std::mem::take(&mut self.catalogue.omitted));
         let outcome = posts::add_thread(root, position, &mut self.reader, self.catalogue);
         let of_thread = std::mem::replace(&mut self.catalogue.omitted, earlier);
@@ -351,16 +348,6 @@ fn usable_post(post: &Value) -> Result<PostRecord, Problem> {
     let mut reader = Reader { posts: vec![Vec::new()], ..Reader::default() };
     posts::add_thread(record, 0, &mut reader, &mut Catalogue::default())?;
     parse()
-}
-
-/// Returns the user and the time, if a post is a notice that a user left or was removed.
-fn departure(notice: &PostRecord) -> Option<(String, i64)> {
-    let user = match notice.kind.as_deref()? {
-        "system_leave_channel" => notice.user.as_deref()?,
-        "system_remove_from_channel" => notice.props.as_ref()?.removed_username.as_ref()?.as_str()?,
-        _ => return None,
-    };
-    username(Some(user.to_owned()), "user").ok().zip(post::time_us(notice.create_at?, 1_000))
 }
 
 fn has_role(roles: Option<&str>, role: &str) -> bool {

@@ -105,9 +105,6 @@ pub(super) struct PostRecord {
 /// Integrations can store any value in these.
 #[derive(Default, Deserialize)]
 pub(super) struct Props {
-    /// In a notice that a member was removed.
-    #[serde(rename = "removedUsername")]
-    pub(super) removed_username: Option<Value>,
     pub(super) attachments: Option<Value>,
     pub(super) card: Option<Value>,
     pub(super) override_username: Option<Value>,

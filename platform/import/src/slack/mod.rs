@@ -63,9 +63,6 @@ impl Reader {
         let unusable = if catalogue.inspected.insert(index) { &mut catalogue.unusable } else { &mut repeated };
         let users = &mut catalogue.users;
         let timeline = Timeline::load(container, channel, &self.bot_users, users, composer.omitted, unusable)?;
-        for (user, time_us) in &timeline.departures {
-            catalogue.note_departure(index, user.clone(), *time_us);
-        }
         let names = References { users: &catalogue.users, channels: &self.channel_names, profiles: &timeline.profiles };
         for versions in timeline.messages() {
             let post = timeline.latest(versions, composer.omitted).map_err(|problem| container.error(problem))?;

@@ -13,7 +13,7 @@ use super::{Channel, days};
 use crate::container::Container;
 use crate::error::{Error, Problem};
 use crate::json::{self, Layout, Record};
-use crate::limits::{MAX_DEPARTURES, MAX_ID_BYTES, MAX_NAME_BYTES, MAX_POSTS};
+use crate::limits::{MAX_ID_BYTES, MAX_NAME_BYTES, MAX_POSTS};
 use crate::model::Omitted;
 use crate::post::{Origin, Post, PostedFile, PostedReaction};
 use crate::spool::{Key, Spool};
@@ -76,8 +76,6 @@ pub(super) struct Timeline {
     keys: Vec<Key>,
     /// The names of the authors who are not listed, by id.
     pub(super) profiles: HashMap<String, String>,
-    /// The users who left or were removed, and when, in microseconds UTC.
-    pub(super) departures: Vec<(String, i64)>,
 }
 
 impl Timeline {
@@ -216,10 +214,6 @@ impl Loader<'_> {
         let subtype = record.subtype.take().unwrap_or_default();
         if !CONTENT.contains(&subtype.as_str()) {
             let about_channel = subtype.strip_prefix("channel_").or(subtype.strip_prefix("group_"));
-            if about_channel == Some("leave") && self.timeline.departures.len() < MAX_DEPARTURES {
-                let user = text::id(record.user.clone(), "user").ok();
-                self.timeline.departures.extend(user.zip(record.ts.as_deref().and_then(time_us)));
-            }
             let is_call = CALLS.contains(&subtype.as_str());
             if is_call || NOTICES.contains(&subtype.as_str()) || CHANNEL_NOTICES.contains(&about_channel.unwrap_or(""))
             {

@@ -7,8 +7,8 @@ use proptest::collection::{btree_set, vec};
 use proptest::prelude::*;
 use serde_json::{Value, json};
 
-use crate::mattermost::{channel, export, line, post};
-use crate::{Fixture, message, stored};
+use crate::mattermost::{channel, export, line};
+use crate::{Fixture, stored};
 
 const TEAMS: usize = 3;
 const USERS: usize = 5;
@@ -216,13 +216,4 @@ fn open_team_is_restricted_by_its_domains() {
     .read();
     let private: Vec<_> = contents.export.restrictions().iter().map(|it| (&*it.name, it.outsider.as_deref())).collect();
     assert_eq!(private, [("first", Some("tom"))]);
-}
-
-#[test]
-fn departures_come_from_notices() {
-    let slack = Fixture::slack(json!([message(0, "left", json!({ "subtype": "group_leave" }))])).read().export;
-    assert_eq!(slack.departures().collect::<Vec<_>>(), [("C1", "U1", 1_700_000_000_000_100)]);
-    let removal = json!({ "type": "system_remove_from_channel", "props": { "removedUsername": "Tom" } });
-    let mattermost = export([post(0, "mia", "removed", removal)]).read().export;
-    assert_eq!(mattermost.departures().collect::<Vec<_>>(), [("acme/launch", "tom", 1_700_000_000_000_000)]);
 }

@@ -124,16 +124,18 @@ impl<'a> Accounts<'a> {
     }
 
     /// Resolves an issuer's subject to a user, and allocates an id if the subject is new.
-    ///
-    /// `former` is another subject by which the user may have been known at this issuer, or empty if there is none.
-    pub async fn person(&self, issuer: &str, subject: &str, former: &str) -> Result<Holder, Status> {
-        let call = Call::ResolvePerson(wire::ResolvePerson {
+    pub async fn person(&self, issuer: &str, subject: &str) -> Result<Holder, Status> {
+        self.resolve(wire::ResolvePerson {
             issuer: issuer.to_owned(),
             subject: subject.to_owned(),
-            former_subject: former.to_owned(),
-            site: self.upstream.site().to_owned(),
-            ..wire::ResolvePerson::default()
-        });
+            ..Default::default()
+        })
+        .await
+    }
+
+    /// Like [`Self::person`], for a request that may also have a former subject or a verified address.
+    pub(crate) async fn resolve(&self, wanted: wire::ResolvePerson) -> Result<Holder, Status> {
+        let call = Call::ResolvePerson(wire::ResolvePerson { site: self.upstream.site().to_owned(), ..wanted });
         match self.upstream.call(None, Target::Meta, call).await? {
             Outcome::Person(view) => Holder::read(&view),
             _ => Err(unexpected_response().into_status()),

@@ -4,6 +4,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use hansard_domain::limits::{MAX_SUBJECT_BYTES, MAX_TOKEN_ID_BYTES};
+use hansard_proto::cluster::v1::ResolvePerson;
 use hansard_proto::rpc::Status;
 use hansard_proto::status;
 use hansard_router_base::limits::{SIGN_IN_LEEWAY_S, TOKEN_LEEWAY_S, UNKNOWN_KEYS_PER_ADDRESS};
@@ -130,12 +131,27 @@ pub struct Checked {
     pub subject: String,
     /// The value of `sub` if another claim identifies the user, and empty otherwise.
     pub(crate) former_subject: String,
+    /// The user's e-mail address, or empty unless the issuer has verified it.
+    pub(crate) verified_email: String,
     pub token_id: Option<Arc<str>>,
     pub issued_s: i64,
     pub expires_s: i64,
     pub operator: bool,
     /// Whether the `scope` claim contains `trunk`.
     pub(crate) trunk: bool,
+}
+
+impl Checked {
+    /// Returns the request that finds the token's user.
+    pub(crate) fn to_lookup(&self) -> ResolvePerson {
+        ResolvePerson {
+            issuer: self.issuer.to_string(),
+            subject: self.subject.clone(),
+            former_subject: self.former_subject.clone(),
+            verified_email: self.verified_email.clone(),
+            ..ResolvePerson::default()
+        }
+    }
 }
 
 /// The issuer and audience that tokens must have, and the claims that identify users and operators.
@@ -212,6 +228,7 @@ impl Claims {
             issuer: rules.issuer.as_str().into(),
             subject: subject.to_owned(),
             former_subject: former_subject.to_owned(),
+            verified_email: self.verified_email().unwrap_or_default().to_owned(),
             // An id that is empty, or too long to be revoked, is treated as absent.
             token_id: self.text("jti").filter(|id| (1..=MAX_TOKEN_ID_BYTES).contains(&id.len())).map(Into::into),
             issued_s: issued_at(&rules.issuer, issued_s, expires_s, now_us.div_euclid(1_000_000)),
@@ -219,6 +236,14 @@ impl Claims {
             operator: rules.operators.matches(&self.0),
             trunk: self.text("scope").is_some_and(|scope| scope.split_ascii_whitespace().any(|word| word == "trunk")),
         })
+    }
+
+    /// Returns the e-mail address if the issuer has verified it. Entra ID says so in `xms_edov`, and Amazon Cognito
+    /// in a string.
+    pub(crate) fn verified_email(&self) -> Option<&str> {
+        let is_true = |claim: &str| self.0.get(claim).is_some_and(|value| value == true || value == "true");
+        let is_verified = is_true("email_verified") || is_true("xms_edov");
+        self.text("email").filter(|email| is_verified && email.len() <= MAX_SUBJECT_BYTES)
     }
 
     /// Returns whether the operator claim is present, whatever its value.

@@ -383,14 +383,8 @@ impl Auth {
         confirmed: bool,
         upstream: &Upstream,
     ) -> Result<CachedPerson, Status> {
-        let call = Call::ResolvePerson(ResolvePerson {
-            issuer: checked.issuer.to_string(),
-            subject: checked.subject.clone(),
-            former_subject: checked.former_subject.clone(),
-            only_known: false,
-            confirmed,
-            site: upstream.site().to_owned(),
-        });
+        let call =
+            Call::ResolvePerson(ResolvePerson { confirmed, site: upstream.site().to_owned(), ..checked.to_lookup() });
         let Outcome::Person(view) = upstream.call(None, Target::Meta, call).await? else {
             return Err(refuse::unexpected_response().into_status());
         };

@@ -52,6 +52,6 @@ pub(super) async fn demo(State(sign_in): State<Arc<SignIn>>, own: OwnPageRequest
     }
     // The first demo user is an operator, so that operators' features can be shown.
     let operator = sign_in.config.demo_people.first() == Some(&name);
-    let holder = sign_in.identity.accounts().person(sign_in.identity.auth.issuer(), &name, "").await?;
+    let holder = sign_in.identity.accounts().person(sign_in.identity.auth.issuer(), &name).await?;
     Ok(cookie_response(begin(&sign_in, &own.site, &own.headers, &own.peer, (&holder, operator)).await?))
 }

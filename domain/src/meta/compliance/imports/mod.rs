@@ -4,13 +4,19 @@
 //! The requester may then write history until the import ends or its approval expires. Authors without an account get a
 //! locked account, with which signing in is impossible.
 
+mod matches;
 #[cfg(test)]
 mod tests;
+mod withdrawal;
 
+pub use self::matches::{expected_account, handed_to, imported_user};
+pub use self::withdrawal::withdrawn_us;
+pub(super) use self::withdrawal::{check_withdrawal, withdraw};
 pub use crate::meta::command::import::ImportAction;
 pub use crate::meta::model::import::{
-    Import, ImportCount, ImportState, MAX_AUTHOR_NAME_BYTES, MAX_EXPORT_ID_BYTES, MAX_EXPORT_NAME_BYTES,
-    MAX_IMPORTED_COUNTS, MAX_OMITTED_COUNTS, Manifest, SOURCES, locked_account_id,
+    EXPECTED_ISSUER, Import, ImportCount, ImportState, ImportedUser, MAX_AUTHOR_NAME_BYTES, MAX_EXPORT_ID_BYTES,
+    MAX_EXPORT_NAME_BYTES, MAX_IMPORTED_COUNTS, MAX_OMITTED_COUNTS, Manifest, SOURCES, expected_account_id,
+    locked_account_id,
 };
 pub use crate::meta::model::social::Digest;
 
@@ -91,6 +97,12 @@ fn check_can_write(
     }
 }
 
+/// Returns an import if the command's actor may write its history.
+fn writable(cx: &Cx<'_, '_>, number: u64) -> Result<Result<Import, Refusal>, ReadFailed> {
+    let principal = users::account(cx.stage, users::principal(cx.stage, cx.actor)?)?;
+    Ok(check_can_write(stored(cx.stage, number)?, cx.actor, &principal.attributes, cx.time_us))
+}
+
 /// Applies an import action. A refused action changes nothing.
 pub(in crate::meta) fn apply(cx: &mut Cx<'_, '_>, action: &ImportAction) -> Checked {
     if cx.level < IMPORTS {
@@ -103,6 +115,9 @@ pub(in crate::meta) fn apply(cx: &mut Cx<'_, '_>, action: &ImportAction) -> Chec
         ImportAction::Request { manifest } => request(cx, manifest),
         ImportAction::End { number, cancel, imported, omitted } => end(cx, *number, *cancel, imported, omitted),
         ImportAction::AddUser { number, person, source_id, name } => add_user(cx, *number, *person, source_id, name),
+        ImportAction::MatchUser { number, imported_user, person, slack_id } => {
+            matches::apply(cx, *number, (*imported_user, *person), slack_id)
+        }
     }
 }
 
@@ -167,8 +182,7 @@ fn end(cx: &mut Cx<'_, '_>, number: u64, cancel: bool, imported: &[ImportCount],
 /// Creates a locked account. It has no row in `Table::Subject` and no user name, so no token, directory or invitation
 /// can resolve to it. The approved manifest, instead of a daily quota, limits the number of accounts.
 fn add_user(cx: &mut Cx<'_, '_>, number: u64, person: PersonId, source_id: &str, name: &str) -> Checked {
-    let principal = users::account(cx.stage, users::principal(cx.stage, cx.actor)?)?;
-    let mut import = match check_can_write(stored(cx.stage, number)?, cx.actor, &principal.attributes, cx.time_us) {
+    let mut import = match writable(cx, number)? {
         Ok(import) => import,
         Err(refusal) => return Ok(Err(refusal)),
     };

@@ -290,3 +290,56 @@ fn import_formats_match_golden_file() {
     let Ok(Some(row)) = world.rows.get(Table::Import, &FIRST.to_be_bytes()) else { panic!("the import has a row") };
     assert_eq!(round_trip::row(Table::Import, &row), Ok(row.to_vec()));
 }
+
+fn matching(source_id: &str, person: PersonId) -> AccountAction {
+    let (imported_user, slack_id) = (locked(source_id), source_id.to_owned());
+    AccountAction::Import(ImportAction::MatchUser { number: FIRST, imported_user, person, slack_id })
+}
+
+#[test]
+fn locked_account_is_handed_over_only_within_an_approved_import_and_can_be_taken_back() {
+    let mut world = approved();
+    world.ok(OLGA, OPERATE, adding("U1"));
+    world.ok(OLGA, OPERATE, adding("U2"));
+    world.level = crate::level::IMPORT_REPAIRS;
+    assert_eq!(world.refused(BEN, OPERATE, matching("U1", BEN)), Refusal::ImportNotApproved);
+    assert_eq!(world.refused(OLGA, OPERATE, matching("U1", locked("U2"))), Refusal::ImportedAccount);
+    let holders = |world: &World| [ANN, CID].map(|person| handed_to(&world.rows, person).unwrap().len());
+    for (person, expected) in [(ANN, [1, 0]), (CID, [0, 1]), (locked("U1"), [0, 0])] {
+        world.ok(OLGA, OPERATE, matching("U1", person));
+        assert_eq!(holders(&world), expected);
+    }
+    let recorded = imported_user(&world.rows, locked("U1")).unwrap();
+    assert_eq!(recorded, Some(ImportedUser { person: locked("U1"), former: vec![ANN, CID] }));
+    assert!(person(&world.rows, locked("U1")).unwrap().unwrap().account.attributes.has(Attribute::Inactive));
+}
+
+#[test]
+fn expected_account_can_be_claimed_once_and_only_for_ninety_days() {
+    let (mut world, id) = (approved(), expected_account_id("zoe@example.com"));
+    world.level = crate::level::IMPORT_REPAIRS;
+    let attributes = Attributes::default().with(Attribute::Email, "zoe@example.com");
+    let (issuer, subject) = (EXPECTED_ISSUER.to_owned(), id.to_string());
+    world.ok(OLGA, OPERATE, AccountAction::MakeAccount { person: id, issuer, subject, attributes });
+    let claimed = |world: &World, days: i64| {
+        expected_account(&world.rows, "Zoe@Example.com", world.now_us + days * 24 * 3_600_000_000).unwrap()
+    };
+    assert_eq!([claimed(&world, 89), claimed(&world, 91)], [Some(id), None]);
+    let link = AccountAction::LinkSubject { person: id, issuer: "provider".into(), subject: "1".into() };
+    world.ok(PersonId::SYSTEM, RuleId::ClusterKeepsItself, link);
+    assert_eq!(claimed(&world, 0), None);
+}
+
+#[test]
+fn withdrawal_needs_a_second_operator_and_ends_the_import() {
+    let mut world = approved();
+    world.level = crate::level::IMPORT_REPAIRS;
+    let withdrawing = |number| AccountAction::RequestApproval(ApprovalAction::WithdrawImport(number));
+    assert_eq!(world.refused(OLGA, OPERATE, withdrawing(9)), Refusal::ImportUnknown);
+    world.ok(OLGA, OPERATE, withdrawing(FIRST));
+    assert_eq!(world.refused(OLGA, OPERATE, AccountAction::Approve(FIRST + 1)), Refusal::OwnAct);
+    assert_eq!((withdrawn_us(&world.rows, FIRST), may_write(&world, FIRST, OLGA)), (Ok(None), Ok(())));
+    world.ok(BEN, OPERATE, AccountAction::Approve(FIRST + 1));
+    assert!(withdrawn_us(&world.rows, FIRST).unwrap().is_some());
+    assert_eq!(may_write(&world, FIRST, OLGA), Err(Refusal::ImportEnded));
+}

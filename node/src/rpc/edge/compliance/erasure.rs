@@ -7,6 +7,7 @@ use futures_util::future::join_all;
 use hansard_domain::level::TWO_PERSON_RULE;
 use hansard_domain::limits::ENTRY_BASE;
 use hansard_domain::meta::compliance::audit;
+use hansard_domain::meta::compliance::imports::handed_to;
 use hansard_domain::meta::compliance::profile_erasure::may_have_entries;
 use hansard_domain::meta::identity::owned_bots;
 use hansard_domain::meta::{MetaCommand, MetaOutcome};
@@ -62,13 +63,17 @@ pub(crate) async fn next_room(
     let histories = bots.iter().map(|bot| RoomId::of_profile(*bot));
     room = histories.filter(|history| is_here(history) && is_next(*history, room)).min().or(room);
     let bot = bots.into_iter().find(|bot| room == Some(RoomId::of_profile(*bot)));
-    let mut transferred_bots = Vec::new();
+    let (mut transferred_bots, mut imported_accounts) = (Vec::new(), Vec::new());
     if room.is_none() {
         let query = move |rows: &ShardRows| audit::transferred_bots(rows, person);
         transferred_bots
             .extend(replica(node)?.read_applied(query).await.map_err(reply::reading)?.into_iter().map(bytes));
+        let query = move |rows: &ShardRows| handed_to(rows, person);
+        imported_accounts
+            .extend(replica(node)?.read_applied(query).await.map_err(reply::reading)?.into_iter().map(bytes));
     }
     Ok(wire::NextRoom {
+        imported_accounts,
         transferred_bots,
         room: room.map_or_else(Bytes::new, bytes),
         bot: bot.map_or_else(Bytes::new, bytes),

@@ -5,6 +5,7 @@ use std::sync::Arc;
 use bytes::Bytes;
 use hansard_domain::level::DAILY_QUOTAS;
 use hansard_domain::limits::MAX_PAGE;
+use hansard_domain::meta::compliance::imports::expected_account;
 use hansard_domain::meta::identity::{self, AccountAction, Attribute};
 use hansard_domain::meta::{self as domain, MetaAction, MetaOutcome};
 use hansard_domain::placement::HomeSlots;
@@ -42,6 +43,9 @@ pub(crate) async fn resolve(
 ) -> Result<wire::PersonView, Status> {
     let replica = replica(node)?;
     let visibility = Visibility::of(node, caller);
+    if caller.is_some() && !params.verified_email.is_empty() {
+        return Err(invalid("only a user who signs in has a verified address"));
+    }
     if visibility.is_limited() {
         // A user that the policy hides is reported as unknown, and a restricted caller's lookup never creates a user.
         let found = known(node, params).await?;
@@ -51,18 +55,23 @@ pub(crate) async fn resolve(
     }
     let (issuer, subject) = (params.issuer.clone(), params.subject.clone());
     let (lookup, former) = (params.clone(), params.former_subject.clone());
+    let now_us = node.member.seams.clock.now_us();
     let query = move |rows: &ShardRows| {
         let known = domain::find_person(rows, &lookup.issuer, &lookup.subject)?;
         let before = match former.is_empty() {
             true => None,
             false => domain::find_person(rows, &lookup.issuer, &former)?,
         };
-        Ok((known, before))
+        let expected = match known.is_none() && before.is_none() && !lookup.verified_email.is_empty() {
+            true => expected_account(rows, &lookup.verified_email, now_us)?,
+            false => None,
+        };
+        Ok((known, before.map(|before| before.person).or(expected)))
     };
     let found =
         if params.confirmed { meta::read(&node.member, query).await } else { replica.read_applied(query).await };
     match found.map_err(reply::reading)? {
-        (Some(known), before) if before.as_ref().is_none_or(|before| before.person == known.person) => {
+        (Some(known), before) if before.is_none_or(|before| before == known.person) => {
             let signs_in = caller.is_none() && !params.only_known;
             if signs_in && known.account.attributes.has(Attribute::Awaited) {
                 // Record the first sign-in before admitting the user. After that, a change in the directory is not
@@ -73,9 +82,9 @@ pub(crate) async fn resolve(
             }
             return Ok(view(known));
         }
-        (_, Some(before)) => {
-            // The user exists under a former subject, so link the new subject to that account.
-            let link = AccountAction::LinkSubject { person: before.person, issuer, subject };
+        (_, Some(person)) => {
+            // The user exists under a former subject, or an import expects them, so link the subject to that account.
+            let link = AccountAction::LinkSubject { person, issuer, subject };
             return change_and_resolve(node, &replica, params, link).await;
         }
         (_, None) => {}

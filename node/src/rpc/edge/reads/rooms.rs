@@ -47,6 +47,7 @@ pub(super) fn room(
         posting_restricted: view.posting_restricted,
         awaits_message: view.awaits_message,
         joined_by_import: view.joined_by_import,
+        open_archive: view.is_open_archive,
         abandoned: view.abandoned,
     })
 }

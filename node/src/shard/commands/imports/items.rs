@@ -48,6 +48,7 @@ impl ShardHandle {
         items: Vec<Item>,
         is_dry_run: bool,
     ) -> Result<ImportedItems, ProposeError> {
+        let has_moved = !is_dry_run && items.iter().any(|item| item.kind == ItemKind::Deletion { is_moved: true });
         let fill = move |plan: &mut Plan, rows: &ShardRows| -> Result<Option<Progress>, StoreError> {
             if imported::room(rows, room)?.is_none() {
                 return Ok(None);
@@ -69,7 +70,11 @@ impl ShardHandle {
         let changed: Vec<usize> = if is_dry_run { plan.positions().collect() } else { plan.commit().await? };
         let (edited, added): (Vec<usize>, Vec<usize>) = changed.into_iter().partition(|at| edits.contains(at));
         barred_files.retain(|position| added.contains(position));
-        Ok(ImportedItems { added, edited, refused: plan.into_refused(), barred_files })
+        let refused = plan.into_refused();
+        if has_moved {
+            self.unlist_if_unreachable(room).await?;
+        }
+        Ok(ImportedItems { added, edited, refused, barred_files })
     }
 }
 
@@ -84,13 +89,17 @@ impl Plan {
     ) -> Result<Result<Option<Step>, Refusal>, StoreError> {
         let Item { id, kind, author, source_author, source_id, time_us, edited_us, text, files } = item;
         let room = self.room;
+        if let ItemKind::Deletion { is_moved } = kind {
+            let deletion = |author| self.step(author, Action::ImportDeletion { room, item: id, is_moved });
+            return Ok(Ok(imported::author_of(rows, room, id)?.map(deletion)));
+        }
         // An edit is made in the name of the stored message's author, who may have been mapped differently.
         let (author, edit_us) = match imported::status(rows, room, id, edited_us)? {
             Status::Missing => (author, None),
             Status::Outdated { author } if !text.is_empty() => (author, edited_us),
             Status::Outdated { .. } | Status::Present => return Ok(Ok(None)),
         };
-        let needs_time = matches!(kind, ItemKind::Message { .. } | ItemKind::Reaction { .. });
+        let needs_time = matches!(kind, ItemKind::Message { .. } | ItemKind::Reaction { .. } | ItemKind::Files { .. });
         let (written_us, now_us) = ((needs_time || time_us != 0).then_some(time_us), self.shard.now_us());
         if written_us.iter().chain(&edited_us).any(|time_us| !(1..=now_us).contains(time_us)) {
             return Ok(Err(Refusal::InvalidContent));
@@ -126,6 +135,14 @@ impl Plan {
             }
             ItemKind::Pin { message } => (Action::ImportPin { room, item: message }, Content::default()),
             ItemKind::Archive => (Action::ImportArchive { room }, Content::default()),
+            ItemKind::Files { message } if imported::author_of(rows, room, message)?.is_none() => {
+                return Ok(Err(Refusal::TargetUnknown));
+            }
+            ItemKind::Files { message } => match self.message(rows, progress, (position, author), text, files)? {
+                Content { files: None, .. } if !progress.is_dry_run => return Ok(Err(Refusal::FileBarred)),
+                content => (Action::ImportMessage { room, parent: Some(message) }, content),
+            },
+            ItemKind::Deletion { .. } => unreachable!("a deletion has returned above"),
         };
         let request = edit_us.map_or(id, |edit_us| edit_request(id, edit_us));
         let claim = Claim { source_id, source_author, edited_us, ..self.claim() };

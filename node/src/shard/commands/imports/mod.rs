@@ -3,13 +3,16 @@
 
 mod items;
 mod plan;
+mod preview;
 mod room;
+mod withdrawal;
 
 use hansard_domain::{Action, Content, Kind, Outcome, PersonId, Refusal, RequestId, RuleId};
 use hansard_policy::decide_import;
 
 pub(crate) use self::items::ImportedItems;
 pub(crate) use self::plan::ApprovedImport;
+pub(crate) use self::preview::RoomPreview;
 use crate::shard::error::{ProposeError, unreadable};
 use crate::shard::handle::ShardHandle;
 use crate::shard::propose::batch::{Permitted, permitted};
@@ -48,12 +51,15 @@ impl ShardHandle {
         let rows = self.rows();
         let objection = match action {
             Action::ImportRoom { peer: Some(peer), role: Some(_), .. } => turn.policy.check_pair(&rows, [actor, peer]),
-            Action::ImportRoom { role: Some(_), .. } | Action::ImportMember { role: Some(_), .. } => {
-                turn.policy.admit_member(&rows, actor)
-            }
+            Action::ImportRoom { role: Some(_), .. }
+            | Action::ImportMember { role: Some(_), .. }
+            | Action::ImportLateMember { .. } => turn.policy.admit_member(&rows, actor),
             Action::ImportRoom { .. }
             | Action::ImportMember { .. }
             | Action::BeginImport { .. }
+            | Action::ImportRemoval { .. }
+            | Action::ImportDeletion { .. }
+            | Action::ImportPrivate { .. }
             | Action::ImportArchive { .. } => Ok(None),
             _ => turn.policy.admit_author(&rows, actor),
         };

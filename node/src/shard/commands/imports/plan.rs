@@ -55,12 +55,7 @@ impl ShardHandle {
     ) -> Result<(Plan, T), ProposeError> {
         let mut plan = Plan::new(self.clone(), self.import_turn(room).await?, import, room);
         let planned = self.read(move |rows| fill(&mut plan, rows).map(|filled| (plan, filled))).await;
-        planned.map_err(|error| match error {
-            ReadError::Store(error) => unreadable(error),
-            ReadError::NotLeader { leader } => ProposeError::NotLeader { leader },
-            ReadError::Overloaded => OVERLOADED,
-            ReadError::NoQuorum | ReadError::Stopped => ProposeError::NotLeader { leader: None },
-        })
+        planned.map_err(unconfirmed)
     }
 
     /// Proposes commands in as few Raft entries as possible. An entry is proposed only after the previous one has
@@ -233,4 +228,14 @@ impl Plan {
 /// Builds the error for a call that is refused as a whole.
 pub(super) fn refused(refusal: Refusal, note: &str) -> ProposeError {
     ProposeError::RefusedWithNote { refusal, note: note.to_owned() }
+}
+
+/// Converts the error of a read that precedes a proposal.
+pub(super) fn unconfirmed(error: ReadError) -> ProposeError {
+    match error {
+        ReadError::Store(error) => unreadable(error),
+        ReadError::NotLeader { leader } => ProposeError::NotLeader { leader },
+        ReadError::Overloaded => OVERLOADED,
+        ReadError::NoQuorum | ReadError::Stopped => ProposeError::NotLeader { leader: None },
+    }
 }

@@ -2,13 +2,14 @@
 
 use std::collections::BTreeSet;
 
-use hansard_domain::level::IMPORTED_LABELS;
+use hansard_domain::import::Provenance;
+use hansard_domain::level::{IMPORT_REPAIRS, IMPORTED_LABELS};
 use hansard_domain::meta::identity::Attribute;
-use hansard_domain::{Action, Content, Member, PersonId, Refusal, RequestId, Role, RoomId, Visibility, read};
+use hansard_domain::{Action, Content, Member, PersonId, Refusal, RequestId, Role, Room, RoomId, Visibility, read};
 use hansard_proto::import_fields::{Conversation, Participant, Topic};
 use hansard_storage::{ShardRows, StoreError};
 
-use super::plan::{ApprovedImport, Plan, Step, refused};
+use super::plan::{ApprovedImport, Plan, Step, refused, unconfirmed};
 use crate::shard::error::ProposeError;
 use crate::shard::handle::ShardHandle;
 
@@ -27,18 +28,29 @@ impl ShardHandle {
         conversation: Conversation,
         must_exist: bool,
     ) -> Result<Vec<(usize, Refusal)>, ProposeError> {
+        if !conversation.removed_members.is_empty() {
+            let mut members = conversation.removed_members.clone();
+            let find = move |rows: &ShardRows| {
+                let mut imported = Vec::new();
+                for person in members.drain(..) {
+                    imported.extend(read::imported::is_imported_member(rows, room, person)?.then_some(person));
+                }
+                Ok(imported)
+            };
+            self.remove_imported_members(import.clone(), room, self.read(find).await.map_err(unconfirmed)?).await?;
+        }
         let is_retired = !room.is_after_failovers(self.guard.lease.view().failovers_in_ids(self.id()));
         let fill = move |plan: &mut Plan, rows: &ShardRows| match read::room_state(rows, room)? {
             None if must_exist => Ok(Err(refused(Refusal::RoomUnknown, "no room has this id"))),
             None if is_retired => Ok(Err(ProposeError::RoomIdRetired)),
-            Some(state) if state.visibility == Visibility::Public && conversation.visibility != Visibility::Public => {
+            Some(state) if is_wider(&state, &conversation) && !plan.can_make_private(&state) => {
                 let note = "the conversation has become private, but its room is public; make the room private first";
                 Ok(Err(refused(Refusal::RoomExists, note)))
             }
             state => {
                 let planned = match conversation.pair() {
                     Some(pair) => plan.add_dm(rows, &conversation, pair)?,
-                    None => plan.add_room(rows, &conversation, state.is_some_and(|state| state.messages > 0))?,
+                    None => plan.add_room(rows, &conversation, state.as_ref())?,
                 };
                 Ok(planned.map_err(|refusal| refused(refusal, "the room cannot be created")))
             }
@@ -50,7 +62,16 @@ impl ShardHandle {
     }
 }
 
+fn is_wider(room: &Room, conversation: &Conversation) -> bool {
+    room.visibility == Visibility::Public && conversation.visibility != Visibility::Public
+}
+
 impl Plan {
+    /// Whether a public room is empty, as after a withdrawal, so that no owner could make it private.
+    fn can_make_private(&self, room: &Room) -> bool {
+        self.shard.level() >= IMPORT_REPAIRS && room.members == 0 && room.messages == 0
+    }
+
     fn add_dm(
         &mut self,
         rows: &ShardRows,
@@ -76,11 +97,23 @@ impl Plan {
         &mut self,
         rows: &ShardRows,
         conversation: &Conversation,
-        is_in_use: bool,
+        state: Option<&Room>,
     ) -> Result<Result<(), Refusal>, StoreError> {
         let mut conversation = conversation.clone();
-        let is_new = read::imported::room(rows, self.room)?.is_none();
-        if is_new && self.shard.level() >= IMPORTED_LABELS {
+        let provenance = read::imported::provenance(rows, self.room)?;
+        let (is_new, becomes_private) =
+            (provenance == Provenance::Native, state.is_some_and(|it| is_wider(it, &conversation)));
+        if provenance == Provenance::Withdrawn || (becomes_private && !is_new) {
+            self.begin(rows)?;
+        }
+        if becomes_private
+            && let Err(refusal) =
+                self.create(rows, self.step(self.import.operator, Action::ImportPrivate { room: self.room }))?
+        {
+            return Ok(Err(refusal));
+        }
+        let is_in_use = state.is_some_and(|state| state.messages > 0);
+        if provenance != Provenance::Imported && self.shard.level() >= IMPORTED_LABELS {
             conversation.labels.topic = None;
         } else {
             conversation.topics.clear();
@@ -105,7 +138,15 @@ impl Plan {
             }
         }
         for (position, person, role) in admissions {
-            self.add(rows, position, self.step(person, Action::ImportMember { room: self.room, role }))?;
+            let (room, is_public) = (self.room, conversation.visibility == Visibility::Public);
+            let action = match role.filter(|_| conversation.adds_late_members && !is_new) {
+                Some(role) => {
+                    let reads_all = is_in_use && is_public && self.turn.policy.may_read_all(rows, person)?;
+                    Action::ImportLateMember { room, role, reads_all }
+                }
+                None => Action::ImportMember { room, role },
+            };
+            self.add(rows, position, self.step(person, action))?;
         }
         self.add_topics(rows, conversation, creator.0)
     }
@@ -183,21 +224,21 @@ impl Plan {
         // If a barrier separates an author from a silent member, the author stays.
         known.sort_by_key(|(_, participant)| participant.is_silent);
         // Otherwise the approval of one export would let its requester read what another export brought in.
-        let has_private_history = read::imported::room(rows, self.room)?.is_some_and(|room| room.messages > 0)
-            && read::room_state(rows, self.room)?.is_some_and(|room| room.visibility != Visibility::Public);
+        let has_private_history = read::room_state(rows, self.room)?
+            .is_some_and(|it| it.visibility != Visibility::Public)
+            && known.iter().any(|(_, participant)| participant.person == self.import.operator)
+            && read::imported::has_shown_message(rows, self.room)?;
         let mut admissions = Vec::new();
         for (position, Participant { person, mut role, is_silent }) in known {
             let row = read::membership(rows, self.room, person)?;
-            // An importer lists users in this way to learn who would read history that they could not in the source.
-            if role.is_none() && is_silent && row.as_ref().is_some_and(Member::is_current) {
-                self.refused.push((position, Refusal::AlreadyMember));
-            }
-            if row.as_ref().is_some_and(Member::was_admitted) {
+            let may_return =
+                conversation.adds_late_members && read::imported::may_admit(rows, self.room, row.as_ref())?;
+            if row.as_ref().is_some_and(Member::was_admitted) && !may_return {
                 continue;
             }
             let objection = match role {
                 None => None,
-                Some(_) if is_in_use => Some(Refusal::RoomInUse),
+                Some(_) if is_in_use && !conversation.adds_late_members => Some(Refusal::RoomInUse),
                 Some(_) if has_private_history && person == self.import.operator => Some(Refusal::NotAllowed),
                 Some(_) => self.turn.policy.admit_member(rows, person)?,
             };

@@ -110,11 +110,7 @@ pub(crate) async fn callback(State(sign_in): State<Arc<SignIn>>, request: Reques
         }
     };
     let signed_in = async {
-        let holder = sign_in
-            .identity
-            .accounts()
-            .person(&profile.who.issuer, &profile.who.subject, &profile.who.former_subject)
-            .await?;
+        let holder = sign_in.identity.accounts().resolve(profile.who.to_lookup()).await?;
         check_directory(&sign_in, &holder, &profile.who.subject).await?;
         update_profile(&sign_in, &holder, &profile).await?;
         begin_with_provider_session(&sign_in, &site, headers, &peer, (&holder, profile.who.operator, &profile.session))

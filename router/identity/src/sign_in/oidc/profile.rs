@@ -49,7 +49,8 @@ impl ProfileClaims {
                  the operator role: use application roles instead"
             );
         }
-        let who = Checked { operator, ..who };
+        let verified_email = self.0.iter().find_map(Claims::verified_email).unwrap_or_default().to_owned();
+        let who = Checked { operator, verified_email, ..who };
         Ok(ProviderSignIn { who, name: self.name(), email: self.text("email"), session: self.text("sid") })
     }
 
@@ -101,6 +102,7 @@ mod tests {
             issuer: "i".into(),
             subject,
             former_subject,
+            verified_email: String::new(),
             token_id: None,
             issued_s: 0,
             expires_s: 0,
