@@ -102,6 +102,8 @@ def user_text(kind: str, values: dict) -> list[str]:
         texts = [values["name"], values.get("reason", "")]
     elif kind in ("import_requested", "account_imported"):
         texts = [f"{name}={value}" for name, value in values.items() if value is not None and name != "person"]
+    elif kind == "user_matched":
+        texts = [f"{name}={values[name]}" for name in ("import", "imported_user", "slack_id")]
     elif kind == "import_ended":
         texts = [f"import={values['import']}", f"cancelled={str(values['cancelled']).lower()}"]
         texts += [f"{tally}.{name}={count}" for tally in ("imported", "omitted") for name, count in values[tally]]

@@ -32,10 +32,16 @@ const provider = new Provider(issuer, {
   ],
   pkce: { required: () => true },
   features: { devInteractions: { enabled: false }, backchannelLogout: { enabled: true } },
-  claims: { openid: ['sub'], profile: ['name'], email: ['email'] },
+  claims: { openid: ['sub'], profile: ['name'], email: ['email', 'email_verified'] },
   findAccount: (_, id) => ({
     accountId: id,
-    claims: () => ({ sub: id, name: `${id} of the company`, email: `${id}@example.com` }),
+    // The user `unverified-NAME` has entered the address of NAME.
+    claims: () => ({
+      sub: id,
+      name: `${id} of the company`,
+      email: `${id.replace('unverified-', '')}@example.com`,
+      email_verified: !id.startsWith('unverified-'),
+    }),
   }),
   interactions: { url: (_, interaction) => `/consent/${interaction.uid}` },
   loadExistingGrant: async ctx => {

@@ -5,7 +5,7 @@ use std::{process::Command, time::Instant};
 use serde_json::{Value, json};
 
 use crate::{
-    harness::{Browser, ExtraRouter, Page, Provider, TEST_TIMEOUT, TlsRouter, hansard, request_id, shared},
+    harness::{Browser, Cluster, ExtraRouter, Page, Provider, TEST_TIMEOUT, TlsRouter, hansard, request_id, shared},
     people::http_at,
 };
 
@@ -131,11 +131,15 @@ fn cookie_over_tls_is_secure_and_host_only() {
 }
 
 fn oidc_router(provider: &Provider) -> ExtraRouter {
+    oidc_router_of(shared(), provider)
+}
+
+pub fn oidc_router_of(cluster: &Cluster, provider: &Provider) -> ExtraRouter {
     let secret = tempfile::NamedTempFile::new().unwrap();
     std::fs::write(secret.path(), Provider::SECRET).unwrap();
     let file = secret.path().to_str().unwrap();
     ExtraRouter::start_with(
-        shared(),
+        cluster,
         &["--issuer", &provider.issuer, "--jwks", "", "--oidc-client-id", Provider::CLIENT, "--company", "Acme"],
         &[("HANSARD_OIDC_CLIENT_SECRET_FILE", file)],
     )

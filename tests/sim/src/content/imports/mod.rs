@@ -4,6 +4,7 @@
 mod export;
 mod invariants;
 mod notes;
+mod repair;
 
 use std::{error::Error, time::Duration};
 
@@ -55,14 +56,20 @@ pub(super) async fn run(routers: usize, history: History, mut rng: StdRng) -> tu
     let users = Users { importer, approver, writer, reader, history };
     users.note(|notes| notes.has_connected = true);
     let live = Box::pin(users.write_live(StdRng::from_rng(&mut rng)));
-    tokio::try_join!(Box::pin(users.import_while_approved(rng)), live)?;
+    let imports = Box::pin(users.while_approved(Box::pin(users.import_exports(rng))));
+    let repair = Box::pin(users.while_approved(Box::pin(users.repair_and_withdraw())));
+    tokio::try_join!(imports, repair, live)?;
+    while !users.must_stop() {
+        sleep(PAUSE).await;
+    }
+    users.history.with(|inner| inner.content.imports.has_leapt = inner.leapt_us > 0);
     Box::pin(users.read_counts()).await
 }
 
 impl Users {
     /// Only a leap of all clocks justifies a refusal, because approvals and operators' roles then expire.
-    async fn import_while_approved(&self, rng: StdRng) -> turmoil::Result {
-        let Err(error) = Box::pin(self.import_exports(rng)).await else { return Ok(()) };
+    async fn while_approved(&self, work: impl Future<Output = turmoil::Result>) -> turmoil::Result {
+        let Err(error) = work.await else { return Ok(()) };
         if !matches!(error.downcast_ref::<ClientError>(), Some(ClientError::Refused(_))) {
             return Err(error);
         }
@@ -80,11 +87,7 @@ impl Users {
             if round >= MIN_IMPORTS && self.must_stop() {
                 break;
             }
-            let number = self.request().await?;
-            let id = number.to_string();
-            retry(&self.approver, async |approver| approver.confirm_act(&id).await).await?;
-            note(&format!("OPERATOR approve import {number}"));
-            self.note(|notes| notes.approved.push(number));
+            let number = self.approved_import("T1").await?;
             let former = ImportedUser { source_id: "U0".to_owned(), name: "Former colleague".to_owned() };
             let locked =
                 retry(&self.importer, async |importer| importer.import_users(number, vec![former.clone()]).await)
@@ -96,7 +99,7 @@ impl Users {
             self.end(number, false).await?;
             Box::pin(self.trespass(number, &mut rng)).await?;
             // This import is never approved, so that even a delayed attempt must not write anything.
-            let unapproved = self.request().await?;
+            let unapproved = self.request("T1").await?;
             Box::pin(self.trespass(unapproved, &mut rng)).await?;
             self.end(unapproved, true).await?;
             pause(&mut rng, 2_000).await;
@@ -104,10 +107,19 @@ impl Users {
         Ok(())
     }
 
-    async fn request(&self) -> Result<u64, ClientError> {
+    async fn approved_import(&self, workspace: &str) -> Result<u64, ClientError> {
+        let number = self.request(workspace).await?;
+        let id = number.to_string();
+        retry(&self.approver, async |approver| approver.confirm_act(&id).await).await?;
+        note(&format!("OPERATOR approve import {number}"));
+        self.note(|notes| notes.approved.push(number));
+        Ok(number)
+    }
+
+    async fn request(&self, workspace: &str) -> Result<u64, ClientError> {
         let manifest = ImportManifest {
             source: "slack".to_owned(),
-            workspace: "T1".to_owned(),
+            workspace: workspace.to_owned(),
             file_name: "export.zip".to_owned(),
             sha256: "a".repeat(64),
             mapping_sha256: "b".repeat(64),

@@ -22,6 +22,13 @@ pub(in crate::content) struct Notes {
     pub(super) trespasses: Vec<String>,
     /// How often the importer started a conversation again.
     pub(super) restarts: usize,
+    /// The room that is repaired and withdrawn. It is empty until its id is known.
+    pub(super) repaired_room: Option<String>,
+    /// The texts that a member of that room had to read, and those that they read.
+    pub(super) repair_reads: Vec<(Vec<String>, Vec<String>)>,
+    pub(super) withdrawals: usize,
+    /// Whether all clocks have leapt ahead.
+    pub(super) has_leapt: bool,
 }
 
 #[derive(Default)]
@@ -54,6 +61,11 @@ pub(super) struct Expected {
 impl fmt::Display for Notes {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let items: usize = self.rooms.values().map(|room| room.expected.len()).sum();
-        write!(f, "imports={} imported={items} import_restarts={}", self.approved.len(), self.restarts)
+        let Self { restarts, withdrawals, .. } = self;
+        write!(
+            f,
+            "imports={} imported={items} import_restarts={restarts} withdrawals={withdrawals}",
+            self.approved.len()
+        )
     }
 }

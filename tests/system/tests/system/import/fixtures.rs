@@ -3,8 +3,8 @@
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
-use hansard_client::Client;
 use hansard_client::v1::{Event, Room, RoomFilter};
+use hansard_client::{Client, ClientError};
 use serde_json::{Value, json};
 
 use crate::audit::as_second_operator;
@@ -141,6 +141,19 @@ pub async fn messages(user: &Client, room: &str) -> Vec<Event> {
         }
         after_seq = page.to_seq;
     }
+}
+
+/// Returns the texts that a user can read in a room. There are none if the user may not open it.
+pub async fn readable(user: &Client, room: &str) -> Vec<String> {
+    if matches!(user.history(room, 0, 0, 1).await, Err(ClientError::Refused(_))) {
+        return Vec::new();
+    }
+    messages(user, room).await.into_iter().map(|message| message.text).filter(|text| !text.is_empty()).collect()
+}
+
+/// Returns some text fields of each object in a JSON array.
+pub fn listed<'a, const N: usize>(array: &'a Value, fields: [&str; N]) -> Vec<[&'a str; N]> {
+    array.as_array().unwrap().iter().map(|item| fields.map(|field| item[field].as_str().unwrap())).collect()
 }
 
 pub fn texts(messages: &[Event]) -> Vec<&str> {

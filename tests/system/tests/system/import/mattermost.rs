@@ -3,7 +3,9 @@
 use hansard_antivirus::eicar_test_file;
 use serde_json::{Value, json};
 
-use super::fixtures::{ExportDir, SMALL_CLUSTER, START_S, import, joined_rooms, messages, room_named, texts};
+use super::fixtures::{
+    ExportDir, SMALL_CLUSTER, START_S, import, import_json, joined_rooms, listed, messages, room_named, texts,
+};
 use crate::antivirus::servers::{Clamd, SAFE};
 use crate::harness::{Cluster, eventually};
 use crate::policy::{BARRIER_POLICY, activate_policy, provision_groups};
@@ -65,6 +67,8 @@ async fn mattermost_import_obeys_barriers_and_the_scanner() {
     let map = export.beside("map.toml");
     std::fs::write(&map, "rita = \"rita@example.com\"\nsam = \"sam@example.com\"\n").unwrap();
 
+    let checked = import_json(&cluster, &["check", &export.path(), "--map", &map]);
+    assert_eq!(listed(&checked["expectedRefusals"], ["reason"]), [["KEPT_APART"]; 3], "{checked}");
     let report = import(&cluster, &[&export.zip("export.zip"), "--map", &map]);
     assert_eq!([&report["messages"]["added"], &report["files"]["added"], &report["lockedAccounts"]], [5, 2, 0]);
     let refused = report["refused"].as_array().unwrap();

@@ -5,4 +5,8 @@ mod fetch;
 pub(crate) mod fixtures;
 mod interruptions;
 mod mattermost;
+mod oidc;
+mod pairs;
+mod repair;
 mod slack;
+mod withdrawal;

@@ -28,6 +28,12 @@ pub(in crate::content) fn check(notes: &Notes, fetched: &[String], evidence: &mu
         Vec::from_iter(import_approved(notes, evidence).iter().map(|it| format!("import_approved: {it}")));
     let fetched = fetched.iter().filter(|url| url.contains(LINK_MARKER));
     violations.extend(fetched.map(|url| format!("import_quiet: {url} was fetched")));
+    for (expected, read) in &notes.repair_reads {
+        // After a leap of all clocks, retention may have erased some of the texts.
+        let is_right = expected == read || (notes.has_leapt && read.iter().all(|text| expected.contains(text)));
+        violations
+            .extend((!is_right).then(|| format!("import_repaired: a member reads {read:?} instead of {expected:?}")));
+    }
     for room in notes.rooms.values() {
         let entries = evidence.rooms.remove(&room.id).map(|room| room.entries).unwrap_or_default();
         for (name, check) in ALL {
@@ -64,7 +70,8 @@ fn import_approved(notes: &Notes, evidence: &Evidence) -> Vec<String> {
     let mut violations = notes.trespasses.clone();
     for (id, room) in &evidence.rooms {
         // An approval may expire before the importer learns a room's id.
-        let is_known = notes.rooms.values().any(|room| room.id == *id || room.id.is_empty());
+        let is_known = notes.rooms.values().any(|room| room.id == *id || room.id.is_empty())
+            || notes.repaired_room.as_ref().is_some_and(|room| room == id || room.is_empty());
         let is_forbidden =
             |entry: &&Stored| entry.origin.is_some_and(|it| !is_known || !notes.approved.contains(&it.import));
         violations.extend(room.entries.iter().find(is_forbidden).map(|entry| format!("room {id} has {entry:?}")));
