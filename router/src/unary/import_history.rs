@@ -85,7 +85,10 @@ impl Serve for v1::PreviewImportRoomRequest {
                 let source = required_line("source", &self.source, MAX_EXPORT_ID_BYTES)?;
                 let (workspace, conversation) = (self.workspace.clone(), wanted.conversation.clone());
                 let lookup = ClaimConversation { source, workspace, conversation, ..ClaimConversation::default() };
-                match claim_channel(cx, lookup).await? {
+                // A node of release 0.4.0 takes the lookup for a claim of the import 0.
+                let is_older = |fault: &Fault| fault.has_reason(Refusal::ImportUnknown.reason());
+                let too_low = || Fault::Node(status::from_refusal(Refusal::LevelTooLow));
+                match claim_channel(cx, lookup).await.map_err(|it| if is_older(&it) { too_low() } else { it })? {
                     Some(derive) => clusters.into_iter().map(derive).collect(),
                     // No room has this id, but any shard can apply the policy.
                     None => return preview(claim_address(&wanted.conversation)).await,

@@ -173,7 +173,7 @@ impl Context<'_> {
         };
         let lists_members = rooms::lists_members(conversation);
         let changes = existing.as_ref().map(|it| MemberChanges::new(&request, it, earlier, lists_members));
-        let MemberChanges { removed, demoted, mut added, outsiders } = changes.unwrap_or_default();
+        let MemberChanges { removed, demoted, mut added, outsiders, is_too_public } = changes.unwrap_or_default();
         let refusals = members::refusals(self.client, earlier, &request).await?;
         found.is_unsupported = refusals.is_none();
         let refusals = refusals.unwrap_or_default();
@@ -191,12 +191,11 @@ impl Context<'_> {
         }
         let Some(existing) = existing else { return Ok(found) };
         added.retain(|person| refusals.members.iter().all(|(refused, _)| refused != person));
-        let is_empty = existing.members.is_empty() && existing.unlisted_members == 0 && !existing.in_use;
         let (was_public, is_public) =
             (existing.visibility() == Visibility::Public, request.visibility() == Visibility::Public);
         if existing.closed {
             refuse(Refusal::ClosedForGood.reason(), "the room is closed, and accepts nothing".to_owned());
-        } else if was_public && !is_public && !(is_empty && earlier.can_repair) {
+        } else if is_too_public {
             refuse("ROOM_EXISTS", "the channel has become private; make its room private first".to_owned());
         }
         for person in &outsiders {

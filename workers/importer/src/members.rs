@@ -97,6 +97,8 @@ pub(super) struct MemberChanges {
     pub(super) added: Vec<String>,
     /// The members who stay, although they could not read the conversation. The room must get no new history.
     pub(super) outsiders: Vec<String>,
+    /// Whether the conversation has become private, so that an owner must first make its room private.
+    pub(super) is_too_public: bool,
 }
 
 impl MemberChanges {
@@ -108,7 +110,11 @@ impl MemberChanges {
         lists_members: bool,
     ) -> Self {
         let mut changes = Self::default();
-        if request.visibility() == Visibility::Direct {
+        let is_empty = room.members.is_empty() && room.unlisted_members == 0 && !room.in_use;
+        changes.is_too_public = room.visibility() == Visibility::Public
+            && request.visibility() != Visibility::Public
+            && !(is_empty && earlier.can_repair);
+        if request.visibility() == Visibility::Direct || changes.is_too_public || room.closed {
             return changes;
         }
         let roles: HashMap<&String, Role> = request.members.iter().map(|it| (&it.person, it.role())).collect();

@@ -64,13 +64,11 @@ impl RoomWriter<'_> {
         for people in [&removed[..], &demoted].concat().chunks(MAX_MEMBERS) {
             let removal =
                 ImportRoomRequest { members: Vec::new(), removed_members: people.to_vec(), ..request.clone() };
-            if self.unless_refused(retry(async || client.import_room(&removal).await).await)?.is_none() {
-                return Ok(());
-            }
+            retry(async || client.import_room(&removal).await).await?;
         }
         self.importer.report.borrow_mut().removed_members += removed.len() as u64;
         request.add_late_members = earlier.can_repair;
-        if earlier.is_outdated && pair.is_none() {
+        if earlier.is_outdated && request.visibility() != Visibility::Direct {
             request.members.retain(|member| !member.silent);
             request.members.iter_mut().for_each(|member| member.set_role(Role::Unspecified));
         }

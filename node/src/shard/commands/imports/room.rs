@@ -138,7 +138,7 @@ impl Plan {
             }
         }
         for (position, person, role) in admissions {
-            let (room, is_public) = (self.room, conversation.visibility == Visibility::Public);
+            let (room, is_public) = (self.room, state.is_some_and(|state| state.visibility == Visibility::Public));
             let action = match role.filter(|_| conversation.adds_late_members && !is_new) {
                 Some(role) => {
                     let reads_all = is_in_use && is_public && self.turn.policy.may_read_all(rows, person)?;

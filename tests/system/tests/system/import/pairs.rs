@@ -171,7 +171,8 @@ async fn cut_over_gives_each_user_the_access_that_they_had() {
                     assert_eq!(seen, after.texts().collect(), "{user} in {}; {context}", after.name);
                 }
                 assert!(
-                    !owned.contains(&after.name) || (is_member && after.creator == user),
+                    !owned.contains(&after.name)
+                        || if is_refused { before.creator == user } else { is_member && after.creator == user },
                     "{user} owns {owned:?}; {context}"
                 );
             }

@@ -58,6 +58,7 @@ async fn late_account_gets_its_history_once_and_is_governed_with_it() {
     let carl = client(&cluster, "carl").await;
     ann.send(&board, "Welcome").await.unwrap();
     assert_eq!(readable(&carl, &board).await, ["Agenda", "Welcome"]);
+    assert_eq!(carl.unread(std::slice::from_ref(&board), 1, "").await.unwrap().unread[0].messages, 1);
     for user in [&ann, &carl] {
         assert_eq!(direct_messages(user).await, [["Lunch?", "Yes"]], "a deleted message does not come back");
     }
