@@ -116,6 +116,8 @@ pub fn row(table: Table, key: &[u8], bytes: &Bytes) -> Result<Vec<u8>, CodecErro
             Some(ImportKey::ROOM) => ImportedRoom::decode(bytes)?.encode(),
             Some(ImportKey::ITEM) => ImportedItem::decode(bytes)?.encode(),
             Some(ImportKey::AUTHOR) => AuthorSpan::decode(bytes)?.encode(),
+            Some(ImportKey::WITHDRAWN) => bytes.to_vec(),
+            Some(ImportKey::REVOKED) => row(Table::Member, key, bytes)?,
             _ => SeqRow::decode(bytes)?.encode(),
         },
         Table::Review => ReviewItem::decode(bytes)?.encode(),

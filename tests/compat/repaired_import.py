@@ -17,6 +17,7 @@ from cluster import TIMEOUT_SECONDS, Cluster
 
 FLAGS = ("--nodes", "1", "--routers", "1", "--shards", "2", "--no-search", "--no-push")
 START_S = 1_700_000_000
+AGENDA = "Agenda\n\n_File not imported: plan.txt_"
 
 
 def write(path: pathlib.Path, value: object) -> None:
@@ -43,16 +44,21 @@ def wait_until(what: str, is_done: Callable[[], bool]) -> None:
         time.sleep(0.1)
 
 
+def sign_in(cluster: Cluster, user: str, *options: str) -> None:
+    command = [str(cluster.hansard), "token", "issue", "--data", str(cluster.data), "--subject", user, *options]
+    cluster.ready["tokens"][user] = subprocess.run(command, check=True, capture_output=True, text=True).stdout.strip()
+    cluster.run(user, "room", "list")
+
+
 def approve(cluster: Cluster, number: str) -> None:
-    command = [str(cluster.hansard), "token", "issue", "--data", str(cluster.data), "--subject", "olga", "--role", "operator"]
-    cluster.ready["tokens"]["olga"] = subprocess.run(command, check=True, capture_output=True, text=True).stdout.strip()
+    sign_in(cluster, "olga", "--role", "operator")
     (approved,) = cluster.run("olga", "operator", "approve", number)
     assert isinstance(approved, dict), approved
 
 
 def run_import(cluster: Cluster, export: pathlib.Path, matches: dict[str, str], *options: str) -> Any:
     for user in matches.values():
-        cluster.run(user, "room", "list")
+        sign_in(cluster, user)
     mapping = cluster.folder / "users.toml"
     mapping.write_text("".join(f'{user} = "{account}"\n' for user, account in matches.items()))
     arguments = (str(export), "--map", str(mapping), *options)
@@ -75,7 +81,7 @@ def main(hansard: str, released: str, folder: pathlib.Path) -> None:
     with Cluster(released, folder, flags=FLAGS) as cluster:
         first = str(run_import(cluster, export, {"U1": "bob", "U3": "dave"})["import"])
         cluster.run("bob", "send", "board", "Written in Hansard")
-        assert texts_by_room(cluster, "dave") == [["Agenda"]]
+        assert texts_by_room(cluster, "dave") == [[AGENDA]]
     with Cluster(hansard, folder, flags=FLAGS) as cluster:
 
         def is_upgraded() -> bool:
@@ -90,7 +96,7 @@ def main(hansard: str, released: str, folder: pathlib.Path) -> None:
         report = run_import(cluster, export, matches, "--files", str(folder / "files"))
         assert (report["removedMembers"], report["movedMessages"], report["files"]["added"]) == (1, 1, 1), report
         for user in ("bob", "carol"):
-            assert texts_by_room(cluster, user) == [["Agenda", "plan.txt"], ["Lunch?"]], user
+            assert texts_by_room(cluster, user) == [[AGENDA, "plan.txt"], ["Lunch?"]], user
         assert texts_by_room(cluster, "dave") == []
 
         approve(cluster, cluster.run("alice", "import", "withdraw", first)[0]["approvalRequest"])

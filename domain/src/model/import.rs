@@ -129,6 +129,8 @@ pub(crate) enum ImportKey {
     File(FileId),
     /// A marker: the room's history was withdrawn, and no import has begun since.
     Withdrawn,
+    /// The [`crate::Member`] row that a user had when an import removed them.
+    Revoked(PersonId),
 }
 
 impl ImportKey {
@@ -137,7 +139,8 @@ impl ImportKey {
     pub(crate) const AUTHOR: u8 = 2;
     pub(crate) const IMPORT: u8 = 3;
     const FILE: u8 = 4;
-    const WITHDRAWN: u8 = 5;
+    pub(crate) const WITHDRAWN: u8 = 5;
+    pub(crate) const REVOKED: u8 = 6;
 
     pub(crate) fn of(self, room: RoomId) -> [u8; 33] {
         let room = *room.as_bytes();
@@ -148,6 +151,7 @@ impl ImportKey {
             Self::Import(number) => (Self::IMPORT, room, u128::from(number).to_be_bytes()),
             Self::File(file) => (Self::FILE, *file.as_bytes(), room),
             Self::Withdrawn => (Self::WITHDRAWN, room, [0; 16]),
+            Self::Revoked(person) => (Self::REVOKED, room, *person.as_bytes()),
         };
         let mut key = [kind; 33];
         key[1..17].copy_from_slice(&first);

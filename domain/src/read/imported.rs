@@ -9,8 +9,9 @@ use crate::audit_log::event::EventRow;
 use crate::base::ids::{FileId, PersonId, RequestId, RoomId};
 use crate::model::import::{AuthorSpan, ImportKey, ImportedItem, ImportedRoom, Provenance};
 use crate::model::member::Member;
+use crate::model::room::{Role, Room};
 use crate::model::row::{Row, SeqRow};
-use crate::store::rows::{Rows, Table};
+use crate::store::rows::{Rows, Table, expect_intact};
 
 /// What an import would do with an item.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -32,13 +33,22 @@ pub fn provenance<R: Rows>(rows: &R, room: RoomId) -> Result<Provenance, R::Erro
     Provenance::of(room, |key| rows.get(Table::Imported, key))
 }
 
-/// Whether a later import may admit a user with this row. It does not undo what happened in Hansard.
-pub fn may_admit<R: Rows>(rows: &R, room: RoomId, member: Option<&Member>) -> Result<bool, R::Error> {
-    match member.and_then(|member| member.intervals.last()).map(|interval| interval.to) {
-        None => Ok(true),
-        Some(None) => Ok(false),
-        Some(Some(seq)) => Ok(super::event(rows, room, seq)?.is_some_and(|ended| ended.is_imported())),
-    }
+/// Returns the membership that a user had, if an import has since removed them.
+pub(super) fn revoked<R: Rows>(rows: &R, room: RoomId, person: PersonId) -> Result<Option<Member>, R::Error> {
+    let row = rows.get(Table::Imported, &ImportKey::Revoked(person).of(room))?;
+    Ok(row.map(|row| expect_intact(Member::decode(&row), Table::Imported)))
+}
+
+/// Returns the role that an import gave a current member, unless it was changed since.
+pub fn imported_role<R: Rows>(rows: &R, room: RoomId, member: &Member) -> Result<Option<Role>, R::Error> {
+    let joined = super::event(rows, room, member.since)?.filter(|row| member.is_current() && row.is_imported());
+    Ok(joined.and_then(|row| row.role).filter(|role| *role == member.role))
+}
+
+/// Whether a withdrawal or an erasure has removed the imported topic that a room had last.
+pub fn has_lost_topic<R: Rows>(rows: &R, id: RoomId, room: &Room) -> Result<bool, R::Error> {
+    let topic = super::event(rows, id, room.topic_seq)?.filter(|_| room.topic_seq > 1);
+    Ok(topic.is_some_and(|row| row.is_imported() && row.state.is_hidden()))
 }
 
 /// Whether members can read the entry at `seq`.

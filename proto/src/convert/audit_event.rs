@@ -137,8 +137,9 @@ fn describe_import(action: &ImportAction, assigned: u64) -> String {
         ImportAction::MatchUser { number, imported_user, person, .. } if person == imported_user => {
             format!("import {number} took the imported user {imported_user} back from their account")
         }
-        ImportAction::MatchUser { number, imported_user, person, .. } => {
-            format!("import {number} handed the imported user {imported_user} to {person}")
+        ImportAction::MatchUser { number, imported_user, person, slack_id } => {
+            let user = if slack_id.is_empty() { imported_user.to_string() } else { slack_id.clone() };
+            format!("import {number} handed the imported user {user} to {person}")
         }
     }
 }

@@ -66,8 +66,8 @@ fn mismatch(import: &Import, wanted: &ImportManifest, operator: &str) -> Option<
         Some(format!("it is for the workspace {:?}; pass the same --workspace", approved.workspace))
     } else if approved.mapping_sha256 != wanted.mapping_sha256 {
         Some(format!(
-            "it has another mapping of users to accounts ({} matched then, {} now), because --map, --private or \
-             --create-accounts differs, or accounts have changed",
+            "it has another mapping of users to accounts ({} matched then, {} now), because --map, \
+             --create-accounts or --private differs, or accounts have changed",
             approved.matched_users, wanted.matched_users
         ))
     } else if approved.files != wanted.files {

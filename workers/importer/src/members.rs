@@ -91,7 +91,7 @@ pub(super) async fn refusals(
 pub(super) struct MemberChanges {
     /// The members whom an import added, and whom this export does not list.
     pub(super) removed: Vec<String>,
-    /// The members whom an import gave a higher role than this export does. They are removed, and added again.
+    /// The members whom an import gave a higher role than this export does.
     pub(super) demoted: Vec<String>,
     /// The listed users who are not members.
     pub(super) added: Vec<String>,

@@ -3,7 +3,8 @@
 use super::*;
 use crate::content::seqs_text;
 use crate::level::IMPORT_REPAIRS;
-use crate::read::{self, imported};
+use crate::meta::compliance::audit::{Extent, ResolvedExtent};
+use crate::read;
 
 const LATE: Action = Action::ImportLateMember { room: ROOM, role: Role::Member, reads_all: false };
 const REMOVAL: Action = Action::ImportRemoval { room: ROOM };
@@ -71,14 +72,15 @@ fn late_member_sees_imported_history_but_not_what_users_wrote_before() {
 
     assert_eq!((repair(&mut world, BOB, REMOVAL), repair(&mut world, BOB, REMOVAL)), (Ok(Some(9)), Ok(None)));
     world.run_at(IMPORT_REPAIRS, ANN, Action::SendMessage { room: ROOM }, &Content::text("later")).unwrap();
-    let former = read::membership(&world.rows, ROOM, BOB).unwrap();
-    assert!(imported::may_admit(&world.rows, ROOM, former.as_ref()).unwrap());
+    assert_eq!(visible_seqs(&world, BOB), [0; 0], "a removed member loses the history");
+    let extent = ResolvedExtent::new(&Extent { people: vec![BOB], ..Extent::default() }, Vec::new());
+    let views = read::audit::views(&world.rows, ROOM, &[extent]).unwrap();
+    assert!(views[0].0.iter().any(|sight| sight.covers_all(1, 9)), "a hold still covers what they could read");
     assert_eq!(repair(&mut world, BOB, LATE), Ok(Some(11)));
     assert_eq!(visible_seqs(&world, BOB), [1, 2, 3, 4, 5, 6, 7, 8, 9, 11]);
 
-    world.run_at(IMPORT_REPAIRS, CID, Action::Leave { room: ROOM }, &Content::default()).unwrap();
-    let left = read::membership(&world.rows, ROOM, CID).unwrap();
-    assert!(!imported::may_admit(&world.rows, ROOM, left.as_ref()).unwrap(), "leaving in Hansard stands");
+    assert_eq!((repair(&mut world, ANN, LATE), repair(&mut world, ANN, LATE)), (Ok(Some(12)), Ok(None)));
+    assert_eq!(read::room_state(&world.rows, ROOM).unwrap().unwrap().owners, 0);
 }
 
 // Promise erased-is-gone.

@@ -68,6 +68,9 @@ pub fn views<R: Rows>(rows: &R, room: RoomId, extents: &[ResolvedExtent]) -> Res
                 None => None,
             };
             sights.extend(span.map(VisibleRanges::author_span));
+            if import.is_some() {
+                sights.extend(imported::revoked(rows, room, *person)?.as_ref().map(VisibleRanges::from));
+            }
         }
         if !sights.is_empty() {
             found.push((sights, extent.clone()));

@@ -23,7 +23,9 @@ pub(super) fn plan<R: Rows>(rows: &R, room: RoomId, lost: &LostEntry) -> Result<
         (Kind::Imported, _, Some(claim)) => imported::has_begun(rows, room, claim.import)?,
         (Kind::Joined, ..) => crate::read::member(rows, room, header.actor)?.as_ref().is_some_and(Member::was_admitted),
         (Kind::Left, ..) => crate::read::member(rows, room, header.actor)?.is_some(),
-        (Kind::Removed, ..) => !crate::read::member(rows, room, header.actor)?.as_ref().is_some_and(Member::is_current),
+        (Kind::Removed | Kind::Role, ..) => {
+            !crate::read::member(rows, room, header.actor)?.as_ref().is_some_and(Member::is_current)
+        }
         (Kind::MadePrivate | Kind::Redaction, ..) => false,
         (Kind::Edit, Some(item), Some(claim)) => {
             lost.deleted || imported::status(rows, room, item, claim.edited_us)? == Status::Present
@@ -43,7 +45,7 @@ pub(super) fn plan<R: Rows>(rows: &R, room: RoomId, lost: &LostEntry) -> Result<
             Action::ImportRoom { room, visibility, peer: header.person, role: header.role }
         }
         (Kind::Imported, _) => Action::BeginImport { room },
-        (Kind::Joined, _) if let Some(role) = header.role.filter(|_| header.level >= IMPORT_REPAIRS) => {
+        (Kind::Joined | Kind::Role, _) if let Some(role) = header.role.filter(|_| header.level >= IMPORT_REPAIRS) => {
             Action::ImportLateMember { room, role, reads_all: false }
         }
         (Kind::Removed, _) => Action::ImportRemoval { room },

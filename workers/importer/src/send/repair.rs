@@ -59,9 +59,8 @@ impl RoomWriter<'_> {
             self.find_former_rooms(request, pair).await?;
         }
         let Some(room) = members::existing_room(client, earlier, request).await? else { return Ok(()) };
-        let MemberChanges { removed, demoted, outsiders, .. } =
-            MemberChanges::new(request, &room, earlier, lists_members);
-        for people in [&removed[..], &demoted].concat().chunks(MAX_MEMBERS) {
+        let MemberChanges { removed, outsiders, .. } = MemberChanges::new(request, &room, earlier, lists_members);
+        for people in removed.chunks(MAX_MEMBERS) {
             let removal =
                 ImportRoomRequest { members: Vec::new(), removed_members: people.to_vec(), ..request.clone() };
             retry(async || client.import_room(&removal).await).await?;

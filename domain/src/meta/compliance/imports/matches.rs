@@ -76,7 +76,7 @@ pub(super) fn apply(cx: &mut Cx<'_, '_>, number: u64, (user, person): (PersonId,
     for earlier in former.iter().copied().chain([user]) {
         is_handover |= hand_over(cx, earlier, person, slack_id)?;
     }
-    if person != user && account.revision > 0 {
+    if person != user {
         hand_over(cx, person, person, "")?;
         if !slack_id.is_empty() {
             amend(cx, person, Attributes::default().with(Attribute::SlackId, slack_id))?;
@@ -109,9 +109,12 @@ fn hand_over(cx: &mut Cx<'_, '_>, earlier: PersonId, person: PersonId, slack_id:
     Ok(true)
 }
 
-/// Changes attributes that directories never see, and so keeps the account's revision.
+/// Changes attributes that directories never see, and so keeps the revision of an existing account.
 fn amend(cx: &mut Cx<'_, '_>, person: PersonId, changes: Attributes) -> Result<(), ReadFailed> {
     let account = users::account(cx.stage, person)?;
+    if account.revision == 0 {
+        return account_index::put(cx, person, &account, &account.attributes.changed(&changes));
+    }
     let amended = Account { attributes: account.attributes.changed(&changes), ..account };
     cx.stage.put(Table::Account, person.as_bytes(), Some(amended.encode()));
     Ok(())

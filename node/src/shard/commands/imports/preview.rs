@@ -46,8 +46,7 @@ impl ShardHandle {
                 state.as_ref().is_some_and(|state| state.pair.is_none() && state.visibility != Visibility::Public)
                     && conversation.participants.iter().any(|it| it.person == operator)
                     && imported::has_shown_message(rows, room)?;
-            if has_private_history && imported::may_admit(rows, room, read::membership(rows, room, operator)?.as_ref())?
-            {
+            if has_private_history && read::membership(rows, room, operator)?.is_none_or(|it| !it.was_admitted()) {
                 let own = conversation.participants.iter().position(|it| it.person == operator && it.role.is_some());
                 prediction.refused_members.extend(own.map(|position| (position, Refusal::NotAllowed)));
             }

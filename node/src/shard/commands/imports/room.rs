@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use hansard_domain::import::Provenance;
 use hansard_domain::level::{IMPORT_REPAIRS, IMPORTED_LABELS};
 use hansard_domain::meta::identity::Attribute;
-use hansard_domain::{Action, Content, Member, PersonId, Refusal, RequestId, Role, Room, RoomId, Visibility, read};
+use hansard_domain::{Action, Content, PersonId, Refusal, RequestId, Role, Room, RoomId, Visibility, read};
 use hansard_proto::import_fields::{Conversation, Participant, Topic};
 use hansard_storage::{ShardRows, StoreError};
 
@@ -113,7 +113,11 @@ impl Plan {
             return Ok(Err(refusal));
         }
         let is_in_use = state.is_some_and(|state| state.messages > 0);
-        if provenance != Provenance::Imported && self.shard.level() >= IMPORTED_LABELS {
+        let has_lost_topic = state.map_or(Ok(false), |state| read::imported::has_lost_topic(rows, self.room, state))?;
+        if has_lost_topic {
+            self.begin(rows)?;
+        }
+        if (is_new || has_lost_topic) && self.shard.level() >= IMPORTED_LABELS {
             conversation.labels.topic = None;
         } else {
             conversation.topics.clear();
@@ -231,9 +235,12 @@ impl Plan {
         let mut admissions = Vec::new();
         for (position, Participant { person, mut role, is_silent }) in known {
             let row = read::membership(rows, self.room, person)?;
-            let may_return =
-                conversation.adds_late_members && read::imported::may_admit(rows, self.room, row.as_ref())?;
-            if row.as_ref().is_some_and(Member::was_admitted) && !may_return {
+            // What happened in Hansard stands: a user has left or was removed there, or has got another role.
+            if let Some(member) = row.as_ref().filter(|member| member.was_admitted()) {
+                let may_lower = conversation.adds_late_members && role > Some(member.role);
+                if may_lower && read::imported::imported_role(rows, self.room, member)?.is_some() {
+                    admissions.push((position, person, role));
+                }
                 continue;
             }
             let objection = match role {

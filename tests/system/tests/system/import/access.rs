@@ -53,9 +53,8 @@ async fn later_export_adds_no_history_until_access_is_corrected() {
         assert!(output.contains(advice), "{advice}: {output}");
     }
     assert!(!output.contains("quiet"), "{output}");
-    for room in [&ops, &board] {
-        assert_eq!(texts(&messages(&bob, room).await), ["Before"]);
-    }
+    assert_eq!(readable(&bob, &ops).await, ["Before"]);
+    assert_eq!(readable(&client(&cluster, "dana").await, &board).await, [""; 0]);
 
     // The same approval covers the repair.
     ann.make_room_private(&ops).await.unwrap();
@@ -63,7 +62,7 @@ async fn later_export_adds_no_history_until_access_is_corrected() {
     let report = import_json(&cluster, &[&path]);
     assert_eq!((&report["finished"], &report["messages"]["added"]), (&json!(true), &json!(2)), "{report}");
     assert_eq!(texts(&messages(&ann, &board).await), ["Before", "After"]);
-    assert_eq!(readable(&bob, &board).await, ["Before"]);
+    assert_eq!(readable(&bob, &board).await, [""; 0]);
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]

@@ -48,6 +48,8 @@ struct Export {
     conversations: Vec<Conversation>,
     /// The user whom `--map` leaves without an account, if it is a valid position.
     unmatched: usize,
+    /// Items are told apart by their times, and the workspaces share their direct messages.
+    start_s: i64,
 }
 
 impl Export {
@@ -71,7 +73,7 @@ impl Export {
             Conversation { name, list, members, creator, is_archived, messages }
         });
         let conversations = conversations.collect();
-        Self { conversations, unmatched: rng.random_range(0..2 * USERS.len()) }
+        Self { conversations, unmatched: rng.random_range(0..2 * USERS.len()), start_s: seed as i64 * 1_000 }
     }
 
     /// Imports the export. Returns the output of the check and of the run.
@@ -85,8 +87,11 @@ impl Export {
             export.write_json(list, &self.conversations.iter().filter(|it| it.list == list).map(describe).collect());
         }
         for it in &self.conversations {
-            let messages =
-                it.messages.iter().zip(it.texts()).map(|((user, time), text)| slack_message(IDS[*user], *time, &text));
+            let messages = it
+                .messages
+                .iter()
+                .zip(it.texts())
+                .map(|((user, time), text)| slack_message(IDS[*user], self.start_s + time, &text));
             export.write_json(&format!("{}/2020-09-13.json", it.name), &messages.collect());
         }
         let (path, map) = (export.path(), export.beside("map.toml"));
@@ -161,11 +166,9 @@ async fn cut_over_gives_each_user_the_access_that_they_had() {
                 let is_refused = refused.iter().any(|[room, _]| *room == after.name);
                 let seen: BTreeSet<String> =
                     texts.iter().filter(|text| text.starts_with(&after.name)).cloned().collect();
-                let sources = [before, after].into_iter().filter(|it| it.is_readable_by(user));
-                assert!(
-                    seen.is_subset(&sources.flat_map(Conversation::texts).collect()),
-                    "{user} reads {seen:?}; {context}"
-                );
+                let source = if is_refused { before } else { after };
+                let allowed = source.texts().filter(|_| source.is_readable_by(user)).collect();
+                assert!(seen.is_subset(&allowed), "{user} reads {seen:?}; {context}");
                 let is_member = after.members.contains(&user) && second.unmatched != user;
                 if is_member && !is_refused {
                     assert_eq!(seen, after.texts().collect(), "{user} in {}; {context}", after.name);

@@ -63,11 +63,7 @@ async fn late_account_gets_its_history_once_and_is_governed_with_it() {
         assert_eq!(direct_messages(user).await, [["Lunch?", "Yes"]], "a deleted message does not come back");
     }
     assert_eq!(ann.get_people(std::slice::from_ref(&first.peer)).await.unwrap()[0].successor, id);
-    assert!(
-        cluster
-            .run("alice", 0, &["audit", "log"])
-            .contains(&format!("handed the imported user {} to {id}", first.peer))
-    );
+    assert!(cluster.run("alice", 0, &["audit", "log"]).contains("handed the imported user UCARL to carl"));
     let again = import(&cluster, &[&path]);
     assert_eq!([&again["messages"]["added"], &again["movedMessages"], &again["deletedMessages"]], [0, 0, 0], "{again}");
 
@@ -94,7 +90,7 @@ async fn wrong_match_is_corrected_and_its_authorship_is_reported() {
     assert_eq!(direct_messages(&carl).await, [["Lunch?", "Oops", "Yes"]]);
     assert!(direct_messages(&dana).await.concat().is_empty());
     assert_eq!(readable(&carl, &room_named(&ann, "board").await.id).await, ["Agenda"]);
-    assert!(joined_rooms(&dana).await.iter().all(|room| room.name != "board"));
+    assert_eq!(readable(&dana, &room_named(&ann, "board").await.id).await, [""; 0]);
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]

@@ -68,13 +68,16 @@ async fn withdrawal_leaves_other_imports_and_what_users_wrote() {
     let (cluster, export) = (Cluster::start(&SMALL_CLUSTER), export());
     create_accounts(&cluster, &["ann", "bob"]);
     let (path, ann, bob) = (export.path(), client(&cluster, "ann").await, client(&cluster, "bob").await);
+    let write_board = |members: [&str; 2]| {
+        let board =
+            json!({"id": "G1", "name": "board", "creator": "UANN", "members": members, "topic": {"value": "Deals"}});
+        export.write_json("groups.json", &json!([board]));
+    };
+    write_board(["UANN", "UCARL"]);
     let first = import(&cluster, &[&path])["import"].to_string();
     let board = room_named(&ann, "board").await.id;
     ann.send(&board, "Live").await.unwrap();
-    export.write_json(
-        "groups.json",
-        &json!([{"id": "G1", "name": "board", "creator": "UANN", "members": ["UANN", "UBOB"]}]),
-    );
+    write_board(["UANN", "UBOB"]);
     let many: Vec<Value> = (10..610).map(|at| slack_message("UBOB", at, "Wrong")).collect();
     export.write_json("board/2020-09-14.json", &json!(many));
     let second = import(&cluster, &[&path])["import"].to_string();
@@ -87,4 +90,7 @@ async fn withdrawal_leaves_other_imports_and_what_users_wrote() {
     approve_withdrawal(&cluster, &first);
     assert_eq!(import_json(&cluster, &["withdraw", &first])["roomsInUse"], json!([board]));
     assert_eq!(readable(&ann, &board).await, ["Live"]);
+    assert_eq!(room_named(&ann, "board").await.topic, "");
+    import(&cluster, &[&path]);
+    assert_eq!(room_named(&ann, "board").await.topic, "Deals");
 }
