@@ -7,6 +7,8 @@ import { characterAt, characterBefore, isUnspaced, isWordCharacter } from './wor
 export interface MentionTarget {
   id: string;
   name: string;
+  /** Replaces the mention in a message, if the account's history was handed to a user. */
+  label?: string | undefined;
   /** Whether the target includes the current user. */
   isOwn?: boolean;
 }

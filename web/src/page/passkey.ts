@@ -1,7 +1,9 @@
 // Passkeys through WebAuthn, provided by the browser or by a password manager.
 import { Refused } from '../session/fault.ts';
 import { post } from './sign-in-methods.ts';
-import { t } from './words.ts';
+import { loadTranslations, t } from './words.ts';
+
+await loadTranslations(import.meta.glob<string>('./passkey/words/*.ftl', { query: '?raw', import: 'default' }));
 
 /** Creates and registers a passkey for the current user. `label` is the name that the user gives it. */
 export async function addPasskey(label: string): Promise<void> {

@@ -1,5 +1,6 @@
 // Handles Web Push. A push contains only `messages`, `reminder`, `test` or `signed-out`; the details are fetched from a
 // router. The `push` cache, shared with page/push, holds the translations and tracks what was already shown.
+
 import type {
   ListSavedResponseJson,
   ListThreadResponseJson,
@@ -8,6 +9,7 @@ import type {
 import type { GetPeopleResponseJson } from '../gen/hansard/v1/person_pb.ts';
 import type { ListNotificationsResponseJson, NotificationJson } from '../gen/hansard/v1/push_pb.ts';
 import type { GetRoomResponseJson } from '../gen/hansard/v1/room_pb.ts';
+import { handleOf } from '../model/person-name.ts';
 import { TEST_RECEIVED, TEST_SHOWN } from '../shared/push-test.ts';
 import {
   closeNotifications,
@@ -122,7 +124,7 @@ async function messages({ call }: Router, isNew: IsNew, mayNotify: MayNotify, wo
     ]);
     // Only the newest message is shown, so add the unread count for a DM, where earlier messages may matter more.
     const count = room?.peer || room?.groupTalk ? Number(unread?.[0]?.messages) : 0;
-    const name = sender.name || sender.userName || sender.subject;
+    const name = sender.name || handleOf(sender);
     const names = [
       sender.bot ? `${name} (${words.bot ?? 'Bot'})` : name,
       room?.name,

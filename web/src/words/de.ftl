@@ -167,10 +167,6 @@ file-play = { $name } abspielen
 file-stop = Wiedergabe von { $name } beenden
 save-file = Herunterladen
 picture-open = { $name } anzeigen
-picture-previous = Vorheriges Bild
-picture-next = Nächstes Bild
-picture-place = { $place } von { $all }
-picture-failed = Keine Vorschau verfügbar. Laden Sie das Bild herunter.
 files-most = Sie können maximal { $most } Dateien pro Nachricht anhängen. Senden Sie die übrigen separat.
 file-too-large = { $name } ist zu groß (maximal { $most }).
 
@@ -219,7 +215,6 @@ span = { $open ->
         [begin] Bis { $until }
        *[no] { $since } – { $until }
     }
-order = Sortierung
 direct-talk = Direktnachricht
 
 ## Ereignisse
@@ -308,6 +303,7 @@ refused-kept-apart = Die Unternehmensrichtlinie erlaubt keine Nachrichten an die
 refused-contact-needed = Die Unternehmensrichtlinie erfordert eine genehmigte Kontaktanfrage.
 
 ## Compliance
+handed-to = Übergeben an { $name }
 record = Compliance
 
 ## Konten
@@ -325,8 +321,6 @@ until = { $word } bis { $time }
 until-day = gültig bis { $day }
 end-credential = Widerrufen
 by-passkey = Mit einem Passkey anmelden
-passkey-there = Sie haben bereits einen Passkey auf diesem Gerät.
-no-passkey = Kein Passkey ausgewählt. Versuchen Sie es erneut oder wählen Sie eine andere Anmeldemethode.
 days = { $days } Tage
 copy = Kopieren
 copied = Kopiert

@@ -167,10 +167,6 @@ file-play = Play { $name }
 file-stop = Stop playing { $name }
 save-file = Download
 picture-open = View { $name }
-picture-previous = Previous image
-picture-next = Next image
-picture-place = { $place } of { $all }
-picture-failed = No preview available. Download the image to view it.
 files-most = You can attach up to { $most } files per message. Send the rest in another message.
 file-too-large = { $name } is too large. The limit is { $most }.
 
@@ -219,7 +215,6 @@ span = { $open ->
         [begin] Until { $until }
        *[no] { $since } – { $until }
     }
-order = Sort by
 direct-talk = Direct message
 
 ## Room events
@@ -312,6 +307,7 @@ refused-file-barred = Company policy doesn't allow this file in this room.
 
 ## Compliance
 record = Compliance
+handed-to = Handed to { $name }
 
 ## Accounts
 profile = Profile
@@ -328,8 +324,6 @@ until = { $word } until { $time }
 until-day = expires { $day }
 end-credential = Revoke
 by-passkey = Sign in with a passkey
-passkey-there = You already have a passkey on this device.
-no-passkey = No passkey was selected. Try again, or use another sign-in method.
 days = { $days } days
 copy = Copy
 copied = Copied

@@ -4,8 +4,13 @@ import { Cluster } from './cluster.ts';
 import { People } from './people.ts';
 
 /** Starts a small cluster and a browser for one test, whose users, policy or scopes other tests must not see. */
-export async function ownCluster(context: TestContext, shards = 1): Promise<{ cluster: Cluster; people: People }> {
-  const cluster = await Cluster.start(undefined, ['--nodes=1', `--shards=${shards}`, '--no-search', '--no-push']);
+export async function ownCluster(
+  context: TestContext,
+  shards = 1,
+  hasSearch = false,
+): Promise<{ cluster: Cluster; people: People }> {
+  const search = hasSearch ? [] : ['--no-search'];
+  const cluster = await Cluster.start(undefined, ['--nodes=1', `--shards=${shards}`, ...search, '--no-push']);
   context.after(() => cluster.stop());
   const people = await People.start(cluster);
   context.after(() => people.browser.close());

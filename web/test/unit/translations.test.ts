@@ -53,7 +53,7 @@ test('every audit event kind and gap reason has a translation', () => {
   const gaps = [...proto.matchAll(/^ {2}(GAP_REASON_\w+) = [3-9]/gm)].map(([, reason = '']) => reason);
   const auditEvents =
     'auditor_read export case_saved scope_asked scope_ended hold_placed retention_set erased notice_published';
-  const others = 'notice_accepted collection_saved collected act_asked act_confirmed act_refused';
+  const others = 'notice_accepted collection_saved collected act_asked act_confirmed act_refused user_matched';
   assert.ok(gaps.includes('GAP_REASON_LOST'));
   for (const [name, text] of filesIn('src/page/record/words')) {
     const missing = [...gaps, ...`${auditEvents} ${others}`.split(' ')].filter(kind => !text.includes(`[${kind}]`));

@@ -8,8 +8,10 @@ import { showError } from '../room/actions.ts';
 import { Dialog } from '../ui/dialog.tsx';
 import { Icon } from '../ui/icon.tsx';
 import { Loading } from '../ui/states.tsx';
-import { t } from '../words.ts';
+import { loadTranslations, t } from '../words.ts';
 import { download, picture, preview } from './opened.ts';
+
+await loadTranslations(import.meta.glob<string>('./viewer/words/*.ftl', { query: '?raw', import: 'default' }));
 
 const SWIPE_PX = 48;
 

@@ -14,7 +14,7 @@ import { callOnce, me, personOf, request } from '../session.ts';
 import { Icon } from '../ui/icon.tsx';
 import { nameOf } from '../ui/name.ts';
 import { t } from '../words.ts';
-import { ImportManifest } from './import-manifest.tsx';
+import { ImportManifest, Withdrawal } from './import-manifest.tsx';
 
 const HOUR_S = 3_600;
 const DAY_S = 86_400;
@@ -63,6 +63,7 @@ function textOf(act: ActJson): string {
   if (what.keepAtLeast) return t('act-keep-at-least', { who: requester });
   if (what.eraseEarly) return t('act-erase-early', { who: requester });
   if (what.believeTime) return t('act-believe-time', { who: requester });
+  if (act.withdrawImport) return t('act-withdraw-import', { who: requester, number: act.withdrawImport });
   if (importManifest) return t('act-import', { who: requester, source: importManifest.source ?? '' });
   if (rescue) return t('act-rescue', { who: requester, site: rescue.office ?? '', gone: rescue.gone ? 'yes' : 'no' });
   if (lostShard) {
@@ -137,6 +138,7 @@ function ApprovalLine({ approval }: { approval: ActJson }): VNode {
         </p>
         {approval.rescue && <FailoverLoss site={approval.rescue.office ?? ''} />}
         {approval.importManifest && <ImportManifest manifest={approval.importManifest} />}
+        {approval.withdrawImport && <Withdrawal number={approval.withdrawImport} />}
         {approval.strict !== undefined && <p>{t(approval.strict ? 'strict-on' : 'strict-off')}</p>}
         <small>{aloneAt ? t('act-alone', { time: dayAndTimeOf(Date.parse(aloneAt)) }) : t('act-waits')}</small>
       </div>

@@ -1,7 +1,10 @@
 // Shows which export an import request is for, so that the approver can compare it with their own copy.
 import { Fragment, type VNode } from 'preact';
-import type { ImportManifestJson } from '../../gen/hansard/v1/import_pb.ts';
+import { useEffect, useState } from 'preact/hooks';
+import type { ImportJson, ImportManifestJson } from '../../gen/hansard/v1/import_pb.ts';
 import { fullDateTimeOf, numberOf } from '../../model/time.ts';
+import { readPages } from '../paging.ts';
+import { isOfficer, isOperator } from '../server.ts';
 import { stripBidi } from '../ui/name.ts';
 import { t } from '../words.ts';
 
@@ -35,5 +38,24 @@ export function ImportManifest({ manifest }: { manifest: ImportManifestJson }): 
           </Fragment>
         ))}
     </dl>
+  );
+}
+
+/** Says what a withdrawal does. Those who can approve it also see which export the import was. */
+export function Withdrawal({ number }: { number: string }): VNode {
+  const [manifest, setManifest] = useState<ImportManifestJson>();
+  const canApprove = isOperator.value || isOfficer.value;
+  useEffect(() => {
+    if (!canApprove) return;
+    readPages<ImportJson>('ImportService/ListImports', 'imports', {}).then(
+      imports => setManifest(imports.find(other => other.number === number)?.manifest),
+      () => undefined,
+    );
+  }, [number, canApprove]);
+  return (
+    <>
+      <p>{t('withdrawal-effects')}</p>
+      {manifest && <ImportManifest manifest={manifest} />}
+    </>
   );
 }

@@ -12,6 +12,7 @@ import { showError } from '../room/actions.ts';
 import { canGenerateSecrets } from '../secret.ts';
 import { hasRecord, isOperator, readRoles } from '../server.ts';
 import { cachePeople, level, me, personOf, question, request } from '../session.ts';
+import { Successor } from '../ui/account-name.tsx';
 import { Avatar, Outsider } from '../ui/avatar.tsx';
 import { isImported, nameOf } from '../ui/name.ts';
 import { Page } from '../ui/page.tsx';
@@ -177,6 +178,7 @@ function PersonLine({ id, ends, isGuest }: LineProps): VNode | null {
         {recordsOfficer && <span class="tag">{t('officer')}</span>}
         {bot && <span class="tag">{t('bot')}</span>}
         {inactive && <span class="tag">{t(isImported(person) ? 'imported-author' : 'locked-out')}</span>}
+        <Successor id={id} />
         {person.invitationPending && !inactive && <span class="tag">{t('people-pending')}</span>}
         {person.ends && <span class="tag">{t('account-until', { day: dateOf(Date.parse(person.ends) - 1) })}</span>}
         <Outsider id={id} />

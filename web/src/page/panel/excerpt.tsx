@@ -5,7 +5,7 @@ import { originalTime } from '../../model/imported.ts';
 import { dayAndTimeOf } from '../../model/time.ts';
 import type { EventJson } from '../../shared/messages.ts';
 import { mentionedIn } from '../room/members.ts';
-import { Avatar, PersonName } from '../ui/avatar.tsx';
+import { Avatar, authorOf, PersonName } from '../ui/avatar.tsx';
 import { Icon } from '../ui/icon.tsx';
 import { Text } from '../ui/text.tsx';
 import { t } from '../words.ts';
@@ -27,7 +27,8 @@ function follow({ target, currentTarget }: MouseEvent): void {
 
 /** Shows a message outside its room, with a link to it. */
 export function Excerpt({ event, where, isNew, children }: ExcerptProps): VNode {
-  const { room, seq, sender = '', text = '', files = [] } = event;
+  const { room, seq, text = '', files = [] } = event;
+  const sender = authorOf(event.sender);
   const caption = captionOf(text, files);
   return (
     // biome-ignore lint/a11y/useKeyWithClickEvents: its first link does the same

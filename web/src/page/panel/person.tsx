@@ -7,12 +7,13 @@ import { canWriteTo, openDirect } from '../palette.tsx';
 import { availabilityOf, describeStatus, useLocalTime } from '../people.tsx';
 import { hasLevel3, isOperator } from '../server.ts';
 import { me, personOf, presenceOf, rereadPerson } from '../session.ts';
-import { Avatar, Outsider, PersonName } from '../ui/avatar.tsx';
+import { Avatar, authorOf, Outsider, PersonName } from '../ui/avatar.tsx';
 import { Icon } from '../ui/icon.tsx';
 import { nameOf, stripBidi } from '../ui/name.ts';
 import { t } from '../words.ts';
 
-export function PersonCard({ id }: { id: string }): VNode {
+export function PersonCard({ id: account }: { id: string }): VNode {
+  const id = authorOf(account);
   useEffect(() => rereadPerson(id), [id]);
   const person = personOf(id).value;
   const { word, until, note } = availabilityOf(person, presenceOf(id).value?.availability);

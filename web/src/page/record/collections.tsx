@@ -15,7 +15,8 @@ import { Files } from '../files/lazy.ts';
 import { showError } from '../room/actions.ts';
 import { queryParams } from '../route.ts';
 import { call, level, personOf, request } from '../session.ts';
-import { Avatar, PersonName } from '../ui/avatar.tsx';
+import { AccountName } from '../ui/account-name.tsx';
+import { Avatar } from '../ui/avatar.tsx';
 import { FormDialog } from '../ui/form-dialog.tsx';
 import { Icon } from '../ui/icon.tsx';
 import { nameOf } from '../ui/name.ts';
@@ -204,7 +205,7 @@ function CollectedItem({
           <a class="where" href={`/record/talks/${place.room}?all=&near=${place.seq}`}>
             <Avatar id={sender} size="s" />
             <strong>
-              <PersonName id={sender} />
+              <AccountName id={sender} />
             </strong>
             <time dateTime={time}>{zonedMoment(Date.parse(time))}</time>
           </a>

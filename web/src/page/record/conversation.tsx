@@ -7,7 +7,8 @@ import { originalTime } from '../../model/imported.ts';
 import { dayNumber, dayOf } from '../../model/time.ts';
 import type { GapJson } from '../../shared/messages.ts';
 import { navigate, queryParams } from '../route.ts';
-import { Avatar, PersonName } from '../ui/avatar.tsx';
+import { AccountName } from '../ui/account-name.tsx';
+import { Avatar } from '../ui/avatar.tsx';
 import { Icon } from '../ui/icon.tsx';
 import { Empty, Loading } from '../ui/states.tsx';
 import { t } from '../words.ts';
@@ -204,7 +205,7 @@ function People({ reading: { people, peopleCount }, close }: { reading: Reading;
             <li key={person}>
               <Avatar id={person} size="s" />
               <span class="name">
-                <PersonName id={person} />
+                <AccountName id={person} />
               </span>
               {role !== 'ROLE_MEMBER' && <small>{t('role', { role })}</small>}
             </li>

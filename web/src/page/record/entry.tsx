@@ -10,7 +10,8 @@ import { officeName } from '../offices/place.ts';
 import { showError } from '../room/actions.ts';
 import { SystemLine } from '../room/system-line.tsx';
 import { call, personOf } from '../session.ts';
-import { Avatar, PersonName } from '../ui/avatar.tsx';
+import { AccountName } from '../ui/account-name.tsx';
+import { Avatar } from '../ui/avatar.tsx';
 import { nameOf } from '../ui/name.ts';
 import { Text } from '../ui/text.tsx';
 import { t } from '../words.ts';
@@ -40,6 +41,10 @@ const REFERRING_KINDS = new Set([
   'schedule_cancelled',
   'schedule_failed',
 ]);
+
+/** An import records a deletion in the name of the message's author, who did not make it. */
+const auditKindOf = ({ kind = '', imported }: EventJson): string =>
+  imported && kind === 'redaction' ? 'import_redaction' : kind;
 
 export function EntryLine(props: Props): VNode {
   const { event = {} } = props.entry;
@@ -81,7 +86,7 @@ function Line({ entry: { event = {}, state }, look, room, isTarget }: Props): VN
     const reason = kind === 'removed' && sender && event.reason;
     return (
       <>
-        <SystemLine entry={entry} isActive={false} isContinuation />
+        <SystemLine entry={entry} isActive={false} isContinuation isAudit />
         {topic && <p class="system continued">{`${t('audit-text-kind', { kind: 'topic' })}: ${topic}`}</p>}
         {reason && <p class="system continued">{t('because', { reason })}</p>}
       </>
@@ -95,7 +100,7 @@ function Line({ entry: { event = {}, state }, look, room, isTarget }: Props): VN
       <div class="said">
         <header>
           <strong>
-            <PersonName id={sender} />
+            <AccountName id={sender} />
           </strong>
           <time dateTime={time} title={zonedMoment(Date.parse(time))}>
             {zonedTime(Date.parse(time))}
@@ -168,7 +173,8 @@ function ReferringEntry({ event }: { event: EventJson }): VNode {
   return (
     <p class="system">
       {t('talk-about', {
-        kind,
+        kind: auditKindOf(event),
+        number: event.imported?.importNumber ?? '',
         who: senderName,
         seq: targetSeq,
         reaction,
@@ -178,7 +184,8 @@ function ReferringEntry({ event }: { event: EventJson }): VNode {
       {event.linkPreviews
         ?.flatMap(({ url, title, description, site }) => [url, title, description, site])
         .map(part => part && ` · ${part}`)}
-      <time dateTime={time}>{zonedTime(Date.parse(time))}</time> {event.imported && <ImportMark event={event} />}
+      <time dateTime={time}>{zonedTime(Date.parse(time))}</time>{' '}
+      {event.imported && kind !== 'redaction' && <ImportMark event={event} />}
     </p>
   );
 }
@@ -196,12 +203,13 @@ function Versions({ look, room, seq }: { look: LookJson; room: string; seq: stri
   return (
     <ol class="versions record">
       {found.map(event => {
-        const { seq, kind = '', sender = '', text = '', reason = '' } = event;
-        const time = originalTime(event);
+        const { seq, sender = '', text = '', reason = '', imported } = event;
+        const kind = auditKindOf(event);
+        const time = originalTime(event) || (event.time ?? '');
         return (
           <li key={seq}>
             <h3>
-              {t('version-kind', { kind, who: nameOf(personOf(sender).value) })}
+              {t('version-kind', { kind, who: nameOf(personOf(sender).value), number: imported?.importNumber ?? '' })}
               <time dateTime={time}>{zonedMoment(Date.parse(time))}</time>
             </h3>
             {text && (
@@ -209,7 +217,7 @@ function Versions({ look, room, seq }: { look: LookJson; room: string; seq: stri
                 <Text text={text} />
               </div>
             )}
-            {(event.recovered || event.imported) && <Released event={event} />}
+            {(event.recovered || imported) && kind !== 'import_redaction' && <Released event={event} />}
             {reason && <p class="quiet">{t('because', { reason })}</p>}
           </li>
         );

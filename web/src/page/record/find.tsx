@@ -6,7 +6,8 @@ import type { LookJson, MessagePlaceJson, RecordHitJson, ScopedRoomJson } from '
 import { originalTime } from '../../model/imported.ts';
 import { Snippet } from '../search/snippet.tsx';
 import { personOf } from '../session.ts';
-import { Avatar, PersonName } from '../ui/avatar.tsx';
+import { AccountName } from '../ui/account-name.tsx';
+import { Avatar } from '../ui/avatar.tsx';
 import { Icon } from '../ui/icon.tsx';
 import { nameOf } from '../ui/name.ts';
 import { PersonPicker } from '../ui/person-picker.tsx';
@@ -166,7 +167,7 @@ function Hit({ hit: { entry, excerpt = [] }, conversation, isPicked, pick }: Hit
         <div>
           <p class="where">
             <strong>
-              <PersonName id={sender} />
+              <AccountName id={sender} />
             </strong>
             <span>
               {conversation} · <time dateTime={time}>{zonedMoment(Date.parse(time))}</time>

@@ -10,7 +10,8 @@ import type {
 import { showError } from '../room/actions.ts';
 import { messageOf } from '../room/open-room.ts';
 import { call, personOf, request } from '../session.ts';
-import { Avatar, PersonName } from '../ui/avatar.tsx';
+import { AccountName } from '../ui/account-name.tsx';
+import { Avatar } from '../ui/avatar.tsx';
 import { nameOf } from '../ui/name.ts';
 import { Empty, Loading } from '../ui/states.tsx';
 import { Text } from '../ui/text.tsx';
@@ -110,7 +111,7 @@ function Item({ item, look, onDone }: { item: ReviewItemJson; look: LookJson; on
         <Avatar id={writer} />
         <div>
           <strong>
-            <PersonName id={writer} />
+            <AccountName id={writer} />
           </strong>
           <small>
             {peer ? t('review-to', { who: nameOf(personOf(peer).value) }) : roomName || <RoomName id={room} />} ·{' '}

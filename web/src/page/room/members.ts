@@ -1,4 +1,5 @@
 // A room's members, for mentions. Only the first thousand are loaded, which is all of them in most rooms.
+
 import type { ListMembersResponseJson } from '../../gen/hansard/v1/room_pb.ts';
 import {
   EVERYONE,
@@ -13,6 +14,7 @@ import type { EventJson } from '../../shared/messages.ts';
 import { groupsOf, namedGroups, readGroups } from '../groups.ts';
 import { hasLevel2 } from '../server.ts';
 import { call, loadPeople, me, peekPerson, personOf, roomOf } from '../session.ts';
+import { authorOf } from '../ui/avatar.tsx';
 import { nameOf } from '../ui/name.ts';
 import { openedRoom } from './open-room.ts';
 
@@ -84,7 +86,7 @@ export function mentionsIn(
   if (!hasLevel2.peek() || copiedReply(room, text)) return {};
   const isGroup = new Set(namedGroups().map(({ id }) => id));
   const found = mentionedIds(text, mentionableIn(room), chosen);
-  const people = [...new Set([repliedTo, ...found])]
+  const people = [...new Set([authorOf(repliedTo), ...found])]
     .filter(id => id && id !== EVERYONE && id !== me.peek() && !isGroup.has(id))
     .slice(0, MAX_PEOPLE);
   const mentionGroups = [...found].filter(id => isGroup.has(id)).slice(0, MAX_GROUPS);
@@ -104,7 +106,11 @@ export function pickedIn(text: string, message: Mentions): PickedMention[] {
 
 /** Returns the mention targets of an event, with their names. */
 export function mentionedIn(event: Mentions): MentionTarget[] {
-  const people = (event.mentions ?? []).map(id => ({ id, name: nameOf(personOf(id).value), isOwn: id === me.value }));
+  const people = (event.mentions ?? []).map(id => {
+    const author = authorOf(id);
+    const label = author === id ? undefined : `@${nameOf(personOf(author).value)}`;
+    return { id, name: nameOf(personOf(id).value), label, isOwn: author === me.value };
+  });
   const everyone = event.mentionAll ? EVERYONE_TARGETS : [];
   return [...people, ...everyone, ...groupsOf(event)];
 }

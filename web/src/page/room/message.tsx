@@ -11,7 +11,7 @@ import { Files } from '../files/lazy.ts';
 import { panel } from '../panel/open.ts';
 import { StatusEmoji } from '../people.tsx';
 import { personOf } from '../session.ts';
-import { Avatar, Outsider, PersonName } from '../ui/avatar.tsx';
+import { Avatar, authorOf, Outsider, PersonName } from '../ui/avatar.tsx';
 import { EmojiOf } from '../ui/custom-emoji.tsx';
 import { memo } from '../ui/memo.ts';
 import { nameOf } from '../ui/name.ts';
@@ -96,7 +96,8 @@ interface MessageProps {
 }
 
 function Message({ entry, isContinuation, isActive, isInThread, isTarget }: MessageProps): VNode {
-  const { room = '', sender = '', written, automatic, recovered, imported } = entry.event;
+  const { room = '', written, automatic, recovered, imported } = entry.event;
+  const sender = authorOf(entry.event.sender);
   const mentioned = mentionedIn(entry.event);
   const isToMe = mentioned.some(({ isOwn }) => isOwn);
   const time = new Date(entry.time).toISOString();

@@ -41,9 +41,11 @@ interface Props {
   isActive: boolean;
   /** Whether the row above is also a system line. */
   isContinuation: boolean;
+  /** Whether an auditor reads the line, who sees each account under its own name. */
+  isAudit?: boolean;
 }
 
-export function SystemLine({ entry, isActive, isContinuation }: Props): VNode {
+export function SystemLine({ entry, isActive, isContinuation, isAudit }: Props): VNode {
   const { event, arrivals } = entry;
   const extras = writingExtras.value;
   // A removal without a sender was made by the policy, or by the room's group.
@@ -68,7 +70,7 @@ export function SystemLine({ entry, isActive, isContinuation }: Props): VNode {
   return (
     <p class={isContinuation ? 'system continued' : 'system'} tabIndex={isActive ? 0 : -1} data-seq={entry.seq}>
       {event.imported ? (
-        extras && <extras.ImportedEvent events={arrivals ?? [event]} />
+        extras && <extras.ImportedEvent events={arrivals ?? [event]} isAudit={isAudit} />
       ) : isOfBranch ? (
         <BranchEvent event={event} />
       ) : kind === 'room_restored' ? (

@@ -2,7 +2,7 @@
 import type { VNode } from 'preact';
 import { dayAndTimeOf } from '../../model/time.ts';
 import type { Entry } from '../../model/timeline.ts';
-import { Avatar } from '../ui/avatar.tsx';
+import { Avatar, authorOf } from '../ui/avatar.tsx';
 import { t } from '../words.ts';
 import { writingExtras } from '../writing/lazy.ts';
 import { showThread } from './actions.ts';
@@ -13,7 +13,7 @@ export function Replies({ entry }: { entry: Entry }): VNode | null {
   const extras = writingExtras.value;
   return (
     <button type="button" class="replies" tabIndex={-1} onClick={() => showThread(entry)}>
-      {thread.people.slice(0, 3).map(person => (
+      {[...new Set(thread.people.map(authorOf))].slice(0, 3).map(person => (
         <Avatar key={person} id={person} size="s" />
       ))}
       <strong>{t('replies', { replies: thread.replies })}</strong>

@@ -42,13 +42,14 @@ function JoinPrompt({ id }: { id: string }): VNode {
   return (
     <Empty title={`# ${room.name ?? ''}`} text={plainText(room.topic ?? '')}>
       {Number(room.members) > 0 && <p class="quiet">{t('members', { members: Number(room.members) })}</p>}
-      {room.archived ? (
+      {room.openArchive && <p>{t('open-archive')}</p>}
+      {room.archived && !room.openArchive ? (
         <p>
           {t('archived-no-join')} {t('archived-ask')}
         </p>
       ) : (
         <button type="button" class="button primary" onClick={() => join(id)}>
-          {t('join')}
+          {t(room.openArchive ? 'join-to-read' : 'join')}
         </button>
       )}
     </Empty>

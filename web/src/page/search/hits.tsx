@@ -10,7 +10,7 @@ import type { Room } from '../../shared/messages.ts';
 import { cameFrom } from '../came-from.ts';
 import { titleOf } from '../room/title.tsx';
 import { roomOf } from '../session.ts';
-import { Avatar, PersonName } from '../ui/avatar.tsx';
+import { Avatar, authorOf, PersonName } from '../ui/avatar.tsx';
 import { Icon } from '../ui/icon.tsx';
 import { focusNext } from '../ui/keys.ts';
 import { stripBidi } from '../ui/name.ts';
@@ -67,7 +67,8 @@ function roomLabel(room: Room, sender: string): string {
 }
 
 function Hit({ hit: { event = {}, excerpt = [] } }: { hit: SearchHitJson }): VNode {
-  const { room = '', sender = '', text = '', threadSeq, files = [] } = event;
+  const { room = '', text = '', threadSeq, files = [] } = event;
+  const sender = authorOf(event.sender);
   const time = originalTime(event);
   const known = roomOf(room).value;
   return (

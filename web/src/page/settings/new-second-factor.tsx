@@ -1,5 +1,6 @@
 import type { VNode } from 'preact';
 import { useState } from 'preact/hooks';
+import { handleOf } from '../../model/person-name.ts';
 import { showError } from '../room/actions.ts';
 import { SecondFactor } from '../second-factor/lazy.ts';
 import { account } from '../server.ts';
@@ -18,7 +19,6 @@ export function NewSecondFactor({ onDone }: { onDone: () => void }): VNode {
     setSecret('');
     onDone();
   };
-  const { userName, subject = '' } = account.value.person ?? {};
   return (
     <>
       <button type="button" class="button" onClick={() => void open().catch(showError)}>
@@ -27,7 +27,7 @@ export function NewSecondFactor({ onDone }: { onDone: () => void }): VNode {
       {secret && (
         <Dialog title={t('add-second-factor')} onClose={close}>
           <SecondFactor
-            account={userName || subject}
+            account={handleOf(account.value.person)}
             secret={secret}
             send={proof => post('/v1/account/totp/finish', proof)}
             onDone={close}

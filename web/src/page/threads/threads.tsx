@@ -13,7 +13,7 @@ import { RoomIcon, titleOf } from '../room/title.tsx';
 import { navigate, queryParams } from '../route.ts';
 import { request, roomOf, rooms } from '../session.ts';
 import { IconButton } from '../sidebar/links.tsx';
-import { Avatar, PersonName } from '../ui/avatar.tsx';
+import { Avatar, authorOf, PersonName } from '../ui/avatar.tsx';
 import { withEmoji } from '../ui/custom-emoji.tsx';
 import { Icon } from '../ui/icon.tsx';
 import { focusNext } from '../ui/keys.ts';
@@ -121,7 +121,8 @@ function Thread({ followed }: { followed: FollowedThreadJson }): VNode | null {
 }
 
 function Message({ event }: { event: EventJson }): VNode {
-  const { sender = '', text = '' } = event;
+  const { text = '' } = event;
+  const sender = authorOf(event.sender);
   const time = originalTime(event);
   return (
     <div class="followed-message">

@@ -8,6 +8,12 @@ import { nameOf } from './name.ts';
 
 const HUES = 8;
 
+/**
+ * Returns the user as whom an account's messages are shown. An import can hand a locked account's history to a user, who
+ * gains no rights over it. Permissions and the auditors' pages therefore use the account itself.
+ */
+export const authorOf = (id = ''): string => personOf(id).value?.successor ?? id;
+
 /** A bot's name is always marked, because its creator can choose any name, including a user's. */
 export function PersonName({ id }: { id: string }): VNode {
   const person = personOf(id).value;

@@ -137,7 +137,7 @@ function plain(text: string, names: Names): ComponentChildren {
   for (const { from, to, named } of findMentions(text, names)) {
     parts.push(
       withEmoji(text.slice(at, from)),
-      <span class={named.isOwn ? 'mention own' : 'mention'}>{text.slice(from, to)}</span>,
+      <span class={named.isOwn ? 'mention own' : 'mention'}>{named.label ?? text.slice(from, to)}</span>,
     );
     at = to;
   }

@@ -21,7 +21,7 @@ import { SEND } from '../room/sending.ts';
 import { RoomIcon, titleOf } from '../room/title.tsx';
 import { navigate } from '../route.ts';
 import { link, me, personOf, refresh, request, roomOf, rooms, send, unsent } from '../session.ts';
-import { Avatar, markedNameOf, PersonName } from '../ui/avatar.tsx';
+import { Avatar, authorOf, markedNameOf, PersonName } from '../ui/avatar.tsx';
 import { Choice } from '../ui/choice.tsx';
 import { Icon } from '../ui/icon.tsx';
 import { detailsOf, stripBidi } from '../ui/name.ts';
@@ -48,7 +48,7 @@ interface Target {
 function quotedOf({ event, seq, text }: Entry, isOutside = false): Quoted {
   const { room, sender = '', files } = event;
   return {
-    author: markedNameOf(personOf(sender).peek()),
+    author: markedNameOf(personOf(authorOf(sender)).peek()),
     address: `${isOutside ? HIDDEN_ORIGIN : location.origin}/rooms/${room}/${seq}`,
     text: captionOf(text, files),
     files,

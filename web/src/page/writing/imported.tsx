@@ -2,6 +2,7 @@
 import type { VNode } from 'preact';
 import { dateOf } from '../../model/time.ts';
 import type { EventJson } from '../../shared/messages.ts';
+import { authorOf } from '../ui/avatar.tsx';
 import { t } from '../words.ts';
 import { namesIn } from './arrivals.tsx';
 import { closeDialog, showDialog } from './dialogs.tsx';
@@ -58,6 +59,13 @@ function describe(events: readonly EventJson[]): string {
 }
 
 /** The text of an `imported` event, or of imported events that are not messages. */
-export function ImportedEvent({ events }: { events: readonly EventJson[] }): VNode {
-  return <>{[...Map.groupBy(events, ({ kind }) => kind).values()].map(describe).join(' · ')}</>;
+export function ImportedEvent({
+  events,
+  isAudit,
+}: {
+  events: readonly EventJson[];
+  isAudit?: boolean | undefined;
+}): VNode {
+  const shown = isAudit ? events : events.map(event => ({ ...event, sender: authorOf(event.sender) }));
+  return <>{[...Map.groupBy(shown, ({ kind }) => kind).values()].map(describe).join(' · ')}</>;
 }

@@ -10,7 +10,7 @@ import { dayAndTimeOf } from '../../model/time.ts';
 import type { Entry } from '../../model/timeline.ts';
 import type { Unsent } from '../../shared/messages.ts';
 import { personOf } from '../session.ts';
-import { Avatar, PersonName } from '../ui/avatar.tsx';
+import { Avatar, authorOf, PersonName } from '../ui/avatar.tsx';
 import { nameOf } from '../ui/name.ts';
 import { targetOf } from '../ui/text.tsx';
 import { t } from '../words.ts';
@@ -46,7 +46,8 @@ function LinkPreview({ room, seq }: { room: string; seq: string }): VNode | null
   const event = useMessage(room, seq);
   if (event === undefined) return null;
   if (!event) return <small class="link-preview">{t('preview-unavailable')}</small>;
-  const { sender = '', text = '' } = event;
+  const { text = '' } = event;
+  const sender = authorOf(event.sender);
   return (
     <a class="link-preview" tabIndex={-1} href={`/rooms/${room}/${seq}`}>
       <header>

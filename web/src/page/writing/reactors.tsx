@@ -6,6 +6,7 @@ import type { Entry } from '../../model/timeline.ts';
 import { openedRoom } from '../room/open-room.ts';
 import { hasLevel3 } from '../server.ts';
 import { personOf } from '../session.ts';
+import { authorOf } from '../ui/avatar.tsx';
 import { EmojiOf } from '../ui/custom-emoji.tsx';
 import { nameOf } from '../ui/name.ts';
 import { t } from '../words.ts';
@@ -27,7 +28,7 @@ function useReactors({ event: { room = '', seq = '' }, reactions }: Entry): List
 }
 
 const peopleWith = (all: PersonReactionsJson[], reaction: string): string[] =>
-  all.flatMap(({ person = '', reactions }) => (reactions?.includes(reaction) ? person : []));
+  all.flatMap(({ person, reactions }) => (reactions?.includes(reaction) ? authorOf(person) : []));
 
 export function ReactorsTip({ id, entry, reaction }: { id: string; entry: Entry; reaction: string }): VNode | null {
   const { items = [] } = useReactors(entry);

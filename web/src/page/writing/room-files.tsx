@@ -8,7 +8,7 @@ import type { EventJson } from '../../shared/messages.ts';
 import { Files } from '../files/lazy.ts';
 import { messageOf } from '../room/open-room.ts';
 import { call } from '../session.ts';
-import { PersonName } from '../ui/avatar.tsx';
+import { authorOf, PersonName } from '../ui/avatar.tsx';
 import { Empty } from '../ui/states.tsx';
 import { t } from '../words.ts';
 import { ListState } from './dialogs.tsx';
@@ -57,7 +57,7 @@ export function RoomFiles({ room }: { room: string }): VNode {
         {listed.items?.map(event => (
           <li key={event.seq}>
             <a href={`/rooms/${room}/${event.seq}`} title={t('show-in-room')}>
-              <PersonName id={event.sender ?? ''} /> · {dayAndTimeOf(Date.parse(originalTime(event)))}{' '}
+              <PersonName id={authorOf(event.sender)} /> · {dayAndTimeOf(Date.parse(originalTime(event)))}{' '}
               {event.imported && <ImportMark event={event} />}
             </a>
             <Files event={{ ...event, room }} among={listed.items} tabIndex={0} />

@@ -11,7 +11,7 @@ import { mayPostIn, showThread } from '../room/actions.ts';
 import { type OpenRoom, openedRoom } from '../room/open-room.ts';
 import { hasLevel3 } from '../server.ts';
 import { level, me, roomOf } from '../session.ts';
-import { PersonName } from '../ui/avatar.tsx';
+import { authorOf, PersonName } from '../ui/avatar.tsx';
 import { Icon } from '../ui/icon.tsx';
 import { t } from '../words.ts';
 import { useMessage } from './reading.ts';
@@ -38,7 +38,7 @@ function FirstWords({ room, threadSeq, prefix, unknown }: ThreadProps & { prefix
   if (!first) return <span>{unknown ?? t('in-thread')}</span>;
   return (
     <span>
-      {prefix} <PersonName id={first.sender ?? ''} />: {plainText(first.text ?? '').slice(0, MAX_PREVIEW_LENGTH)}
+      {prefix} <PersonName id={authorOf(first.sender)} />: {plainText(first.text ?? '').slice(0, MAX_PREVIEW_LENGTH)}
     </span>
   );
 }

@@ -274,6 +274,9 @@ quiet-hours = Ruhezeiten
 search-incomplete = Diese Ergebnisse sind unvollständig, weil einige Räume gerade nicht erreichbar sind.
 
 ## Räume, Suche und Kontodetails
+open-archive = Dieser Raum ist archiviert. Sie können ihm beitreten, um seinen importierten Verlauf zu lesen und zu durchsuchen.
+join-to-read = Beitreten und lesen
+order = Sortierung
 archived-no-join = Dieser Raum ist archiviert. Sie können ihm nicht beitreten.
 no-room = Raum nicht gefunden
 no-room-text = Dieser Raum existiert nicht oder Sie haben keinen Zugriff.

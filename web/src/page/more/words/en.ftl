@@ -273,6 +273,9 @@ quiet-hours = Quiet hours
 search-incomplete = These results are incomplete, because some rooms cannot be reached right now.
 
 ## Rooms, search and account details
+open-archive = This room is archived. You can join it to read and search its imported history.
+join-to-read = Join to read
+order = Sort by
 archived-no-join = This room is archived, so you can't join it.
 no-room = Room not found
 no-room-text = This room doesn't exist, or you don't have access to it.

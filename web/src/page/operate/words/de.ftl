@@ -179,7 +179,9 @@ act-import = { $who } möchte einen Verlauf aus { $source ->
     [slack] Slack
     [mattermost] Mattermost
    *[other] { $source }
-  } importieren. Ein Import lässt sich nicht rückgängig machen und fügt Nachrichten im Namen anderer Benutzer hinzu.
+  } importieren. Ein Import fügt Nachrichten im Namen anderer Benutzer hinzu. Er kann auch Mitglieder früherer Importe ändern und deren Nachrichten löschen.
+act-withdraw-import = { $who } möchte Import { $number } zurücknehmen. Die Nachrichten, Dateien, Reaktionen und Themen, die er hinzugefügt hat, werden endgültig gelöscht.
+withdrawal-effects = Die von ihm hinzugefügten Mitglieder werden entfernt, außer aus Räumen, die er erstellt hat und in denen Benutzer geschrieben haben. Nachrichten unter einem Legal Hold oder einer Mindestaufbewahrungsfrist bleiben nur für Auditoren erhalten. Läuft der Import noch, beendet ihn die Genehmigung.
 import-file = Datei
 import-workspace = Workspace
 import-sha256 = SHA-256

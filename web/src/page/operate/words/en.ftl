@@ -179,7 +179,9 @@ act-import = { $who } wants to import history from { $source ->
     [slack] Slack
     [mattermost] Mattermost
    *[other] { $source }
-  }. An import cannot be undone, and adds messages in other users' names.
+  }. An import adds messages in other users' names. It can also change the members and delete the messages of earlier imports.
+act-withdraw-import = { $who } wants to withdraw import { $number }. This permanently erases the messages, files, reactions and topics that it added.
+withdrawal-effects = Members that it added are removed, except from rooms that it created and that users have posted in. Messages under a legal hold or a minimum retention period are kept for auditors only. If the import is still running, the approval ends it.
 import-file = File
 import-workspace = Workspace
 import-sha256 = SHA-256

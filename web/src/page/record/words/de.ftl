@@ -88,6 +88,7 @@ hide-versions = Bearbeitungsverlauf ausblenden
 version-kind = { $kind ->
         [edit] Bearbeitet von { $who }
         [redaction] Gelöscht von { $who }
+        [import_redaction] Gelöscht durch Import { $number }
        *[other] Geschrieben von { $who }
     }
 because = Grund: { $reason }
@@ -126,6 +127,7 @@ talk-about = { $kind ->
         [schedule_cancelled] { $who } hat die geplante Nachricht in Eintrag { $seq } zurückgezogen
         [schedule_failed] Die geplante Nachricht in Eintrag { $seq } wurde nicht gesendet
         [redaction] { $who } hat die Nachricht in Eintrag { $seq } gelöscht
+        [import_redaction] Import { $number } hat die Nachricht in Eintrag { $seq } gelöscht
         [reaction] { $who } hat auf Eintrag { $seq } mit { $reaction } reagiert
        *[other] { $who } hat { $reaction } von Eintrag { $seq } entfernt
     }
@@ -234,6 +236,7 @@ deed = { $kind ->
         [act_refused] hat einen Antrag abgelehnt
         [import_requested] hat einen Import beantragt
         [import_ended] hat einen Import beendet
+        [user_matched] hat einen importierten Verlauf neu zugeordnet
        *[other] { $kind }
     }
 

@@ -88,6 +88,7 @@ hide-versions = Hide edit history
 version-kind = { $kind ->
         [edit] Edited by { $who }
         [redaction] Deleted by { $who }
+        [import_redaction] Deleted by import { $number }
        *[other] Written by { $who }
     }
 because = Reason: { $reason }
@@ -126,6 +127,7 @@ talk-about = { $kind ->
         [schedule_cancelled] { $who } cancelled the scheduled message in entry { $seq }
         [schedule_failed] The scheduled message in entry { $seq } was not sent
         [redaction] { $who } deleted the message in entry { $seq }
+        [import_redaction] Import { $number } deleted the message in entry { $seq }
         [reaction] { $who } reacted to entry { $seq } with { $reaction }
        *[other] { $who } removed { $reaction } from entry { $seq }
     }
@@ -234,6 +236,7 @@ deed = { $kind ->
         [act_refused] rejected a request
         [import_requested] requested an import
         [import_ended] ended an import
+        [user_matched] reassigned imported history
        *[other] { $kind }
     }
 

@@ -353,6 +353,8 @@ event-import = { $kind ->
             [one] { $who } war in { $source } beteiligt
            *[other] { $who } waren in { $source } beteiligt
         }
+        [removed] Ein Import aus { $source } hat { $who } am { $date } aus diesem Raum entfernt
+        [made_private] Ein Import aus { $source } hat diesen Raum am { $date } auf privat gestellt
         [pinned] Eine Nachricht wurde in { $source } angeheftet
         [archived] Dieser Raum wurde in { $source } archiviert
        *[other] Aus { $source } importiert: { $kind }

@@ -335,6 +335,8 @@ event-import = { $kind ->
            *[other] { $who } were members in { $source }
         }
         [left] { $who } took part in { $source }
+        [removed] An import from { $source } removed { $who } from this room on { $date }
+        [made_private] An import from { $source } made this room private on { $date }
         [pinned] A message was pinned in { $source }
         [archived] This room was archived in { $source }
        *[other] Imported from { $source }: { $kind }

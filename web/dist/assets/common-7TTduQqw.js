@@ -1,1 +1,0 @@
-import{Mi as e,ki as t}from"./common-Be3-1kM2.js";await t(Object.assign({"./words/de.ftl":()=>e(()=>import(`./guests-de-B8DXjkkL.js`).then(e=>e.default),[]),"./words/en.ftl":()=>e(()=>import(`./guests-en-BsrJo_Fr.js`).then(e=>e.default),[])}));

@@ -1,1 +1,0 @@
-import{Fn as e}from"./common-Be3-1kM2.js";var t=t=>e(t).replace(/(^|[ -])\p{Ll}/gu,e=>e.toUpperCase());export{t};

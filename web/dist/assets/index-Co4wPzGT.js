@@ -1,1 +1,0 @@
-import{Ei as e,L as t,Mr as n,Oi as r,Pt as i,Ti as a,gi as o,go as s,hi as c,hr as l,n as u,no as d,t as f}from"./common-Be3-1kM2.js";var p=i.peek().language,m=a(p?[p]:navigator.languages);await r(m),n(sessionStorage.getItem(`hansard.token`)??void 0),addEventListener(`click`,o),d(),f(),t(),s(l(u,{}),document.body),navigator.serviceWorker?.register(c(e())).catch(()=>void 0);

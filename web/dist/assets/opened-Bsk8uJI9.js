@@ -1,0 +1,1 @@
+export{v as save}from"./common-DqRe1ryn.js";

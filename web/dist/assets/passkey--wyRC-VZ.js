@@ -1,0 +1,1 @@
+export{n as signInByPasskey}from"./common-Dyl1tj5Y.js";

@@ -1,0 +1,4 @@
+picture-previous = Previous image
+picture-next = Next image
+picture-place = { $place } of { $all }
+picture-failed = No preview available. Download the image to view it.
