@@ -72,6 +72,8 @@ def decoded(path: pathlib.Path) -> bytes:
 def slack_refusal(action: str, status: int, word: str, detail: str) -> Refused:
     """Converts one of Slack's error words. They do not say which rule refused a message, so tests need a control."""
     reason = "CONTENT_REFUSED" if word in ("action_prohibited", "restricted_action") else word.upper()
+    if reason == "CONTENT_REFUSED" and "to send this file" in detail:
+        reason = "FILE_BARRED"
     return Refused(action, status, {"message": detail, "details": [{"reason": reason}]})
 
 
@@ -164,13 +166,14 @@ class Cluster(Dev):
 
         wait("a webhook's response", is_posted)
 
-    def call_slack_api(self, caller: str, method: str, **body: Any) -> None:
+    def call_slack_api(self, caller: str, method: str, **body: Any) -> Json:
         address, headers = self._access(caller)
         status, response = self.request(
             "POST", address, f"/api/{method}", body, headers | {"idempotency-key": self.request_id()}
         )
         if not response["ok"]:
             raise slack_refusal(f"{method} by {caller}", status, response["error"], str(response))
+        return response
 
     def settle(self) -> None:
         self.command("dev", "wait", "--data", self.data)

@@ -6,6 +6,7 @@ import hashlib
 import random
 import string
 import struct
+import urllib.parse
 import zlib
 from collections.abc import Callable
 from dataclasses import dataclass
@@ -40,6 +41,10 @@ class Sample:
         # The bytes that readers receive. For a picture, the driver replaces them with the router's encoding.
         self.value = self.marker.encode()
         self.room = self.emoji = self.group = self.bot = self.file_seq = ""
+        # The author's direct message with each reader, if the value is not in a room of its own.
+        self.direct_rooms: dict[str, str] = {}
+        # The arguments by which Slack's methods refer to the value's message.
+        self.slack_message: dict[str, str] = {}
 
     def write(self) -> "Sample":
         self.driver.write(self, self.marker)
@@ -56,6 +61,9 @@ class Sample:
 
     def call(self, method: str, **body: Any) -> Json:
         return self.cluster.call(self.author, method, **body)
+
+    def call_slack_api(self, method: str, **body: Any) -> Json:
+        return self.cluster.call_slack_api(self.author, method, **body)
 
     def open_room(self, name: str = "room", topic: str = "") -> str:
         if not self.room:
@@ -84,7 +92,9 @@ class Sample:
     def is_visible_to(self, reader: str) -> bool:
         """Tries the reads that could return the value to a user."""
         people = [self.cluster.id(self.author), *filter(None, [self.bot])]
-        if self.room:
+        if self.direct_rooms:
+            reads = {"ListHistory": {"room": self.direct_rooms.get(reader, self.direct_rooms[COLLEAGUE])}}
+        elif self.room:
             reads = {name: {"room": self.room} for name in ("GetRoom", "ListHistory", "ListFiles", "ListHooks")}
             reads["GetPeople"] = {"ids": people}
             reads["ListDrafts"] = {"pageSize": 1000}
@@ -165,10 +175,14 @@ def remove_member(sample: Sample, text: str) -> None:
     sample.in_room("RemoveMember", person=person, reason=text)
 
 
+def wait_for_scanner(sample: Sample) -> None:
+    wait("the scanner", lambda: "FILE_STATE_WAITING" not in str(sample.call("ListFiles", room=sample.room)))
+
+
 def attach(sample: Sample, name: str, content: str) -> None:
     upload = sample.cluster.upload(sample.author, f"{name}.txt", content.encode())
     sample.file_seq = sample.in_room("SendMessage", text="attached", files=[upload])
-    wait("the scanner", lambda: "FILE_STATE_WAITING" not in str(sample.call("ListFiles", room=sample.room)))
+    wait_for_scanner(sample)
 
 
 def profile(name: str) -> Driver:
@@ -277,13 +291,66 @@ def hook_body(name: str) -> Driver:
     return Driver(write, is_posted_by_bot=True)
 
 
-def slack_post(sample: Sample, text: str) -> None:
-    sample.cluster.call_slack_api(sample.author, "chat.postMessage", channel=sample.open_room(), text=text)
+def slack_content(name: str, text: str) -> Json:
+    """Puts a text into one of the arguments from which Slack's methods build a message."""
+    section = {"type": "section", "text": {"type": "mrkdwn", "text": text}}
+    return {name: {"attachments": [{"text": text}], "blocks": [section]}.get(name, text)}
 
 
-def slack_update(sample: Sample, text: str) -> None:
-    timestamp = f"{send(sample, 'hello')}.000000"
-    sample.cluster.call_slack_api(sample.author, "chat.update", channel=sample.room, ts=timestamp, text=text)
+def slack_delete(sample: Sample, _: str) -> None:
+    sample.call_slack_api("chat.delete", **sample.slack_message)
+
+
+def slack_post(name: str) -> Driver:
+    def write(sample: Sample, text: str) -> None:
+        posted = sample.call_slack_api("chat.postMessage", channel=sample.open_room(), **slack_content(name, text))
+        sample.slack_message = {"channel": posted["channel"], "ts": posted["ts"]}
+
+    return Driver(write, slack_delete)
+
+
+def slack_post_to_readers(sample: Sample, text: str) -> None:
+    for reader in sample.readers:
+        posted = sample.call_slack_api("chat.postMessage", channel=sample.cluster.id(reader), text=text)
+        sample.direct_rooms[reader] = posted["channel"]
+        sample.slack_message = {"channel": posted["channel"], "ts": posted["ts"]}
+
+
+def slack_update(name: str) -> Driver:
+    def write(sample: Sample, text: str) -> None:
+        if not sample.slack_message:
+            sample.slack_message = {"channel": sample.open_room(), "ts": f"{send(sample, 'hello')}.000000"}
+        sample.call_slack_api("chat.update", **sample.slack_message, **slack_content(name, text))
+
+    return Driver(write, write)
+
+
+def slack_react(sample: Sample, text: str) -> None:
+    sample.slack_message = {"channel": sample.open_room(), "timestamp": f"{send(sample, 'hello')}.000000"}
+    sample.call_slack_api("reactions.add", **sample.slack_message, name=text)
+
+
+def slack_remove_reaction(sample: Sample, _: str) -> None:
+    sample.call_slack_api("reactions.remove", **sample.slack_message, name=sample.marker)
+
+
+def slack_upload(sample: Sample, name: str, content: str, **comment: Any) -> None:
+    cluster = sample.cluster
+    begun = sample.call_slack_api("files.getUploadURLExternal", filename=f"{name}.txt", length=len(content))
+    path = urllib.parse.urlsplit(begun["upload_url"])._replace(scheme="", netloc="").geturl()
+    status, _, response = cluster.http("POST", cluster.address, path, content.encode())
+    assert status == 200, response
+    files = [{"id": begun["file_id"]}]
+    done = sample.call_slack_api("files.completeUploadExternal", files=files, channel_id=sample.open_room(), **comment)
+    sample.file_seq = done["files"][0]["permalink"].rsplit("/", 1)[1]
+    sample.slack_message = {"channel": sample.room, "ts": f"{sample.file_seq}.000000"}
+    wait_for_scanner(sample)
+
+
+def slack_comment(name: str) -> Driver:
+    return Driver(
+        lambda sample, text: slack_upload(sample, "notes", unique(), **slack_content(name, text)), slack_delete
+    )
 
 
 def contact_request(name: str, write: Step | None = None) -> Driver:
@@ -302,6 +369,7 @@ def ask_room_access(sample: Sample, text: str) -> None:
     sample.call("AskRoomAccess", room=room, person=sample.cluster.id("bob"), reason=text)
 
 
+# A second driver of a field has a description in parentheses after the field's name.
 DRIVERS = {
     "SendMessageRequest.text": Driver(send),
     "ConnectRequest.send.text": Driver(send_frame),
@@ -335,8 +403,22 @@ DRIVERS = {
     "CreateHookRequest.command": Driver(create_command, revoke_hook),
     "/hooks.text": hook_body("text"),
     "/hooks.username": hook_body("username"),
-    "/api/chat.postMessage.text": Driver(slack_post),
-    "/api/chat.update.text": Driver(slack_update),
+    "/api/chat.postMessage.attachments": slack_post("attachments"),
+    "/api/chat.postMessage.blocks": slack_post("blocks"),
+    "/api/chat.postMessage.text": slack_post("text"),
+    "/api/chat.postMessage.text (to a user's id)": Driver(slack_post_to_readers, slack_delete),
+    "/api/chat.update.attachments": slack_update("attachments"),
+    "/api/chat.update.blocks": slack_update("blocks"),
+    "/api/chat.update.text": slack_update("text"),
+    "/api/files.completeUploadExternal.blocks": slack_comment("blocks"),
+    "/api/files.completeUploadExternal.initial_comment": slack_comment("initial_comment"),
+    "/api/files.getUploadURLExternal.body": Driver(
+        lambda sample, text: slack_upload(sample, "notes", text), slack_delete, Medium.FILE
+    ),
+    "/api/files.getUploadURLExternal.filename": Driver(
+        lambda sample, text: slack_upload(sample, text, unique()), slack_delete
+    ),
+    "/api/reactions.add.name": Driver(slack_react, slack_remove_reaction),
     "AskContactRequest.name": contact_request("name"),
     "AskContactRequest.reason": contact_request("reason"),
     "AskRoomAccessRequest.reason": contact_request("reason", ask_room_access),

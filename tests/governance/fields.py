@@ -36,7 +36,7 @@ def problems(declaration: Declaration, inputs: set[str], driven: set[str]) -> li
 
 def check() -> None:
     declaration = load()
-    if found := problems(declaration, protos.load().inputs(), set(DRIVERS)):
+    if found := problems(declaration, protos.load().inputs(), {name.partition(" (")[0] for name in DRIVERS}):
         sys.exit("\n".join(found))
     print("fields:", ", ".join(f"{len(paths(table))} {name}" for name, table in declaration.items()))
 

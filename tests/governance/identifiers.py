@@ -87,3 +87,16 @@ def check_mentions(cluster: Cluster) -> None:
     wait("a scheduled message", lambda: len(texts()) == 4)
     for event in texts():
         assert (event["mentions"], event["mentionGroups"]) == ([user], [group]), event
+
+
+def check_direct_message(cluster: Cluster, researcher: str) -> None:
+    """Checks that a user's id as Slack's `channel` opens no direct message across a barrier."""
+    cluster.call_slack_api(researcher, "chat.postMessage", channel=cluster.id(COLLEAGUE), text="hello")
+    try:
+        cluster.call_slack_api(researcher, "chat.postMessage", channel=cluster.id(TRADER), text="hello")
+    except Refused as refused:
+        assert "restricted_action" in str(refused), refused
+    else:
+        raise AssertionError("chat.postMessage reaches a user across the barrier")
+    rooms = cluster.pages(TRADER, "ListRooms", "rooms")
+    assert cluster.id(researcher) not in [room.get("peer") for room in rooms], "the trader has the direct message"

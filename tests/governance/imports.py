@@ -8,7 +8,7 @@ import sys
 from collections.abc import Callable
 
 import protos
-from cluster import FORMATS, Cluster, Export, Json
+from cluster import FORMATS, VIRUS, Cluster, Export, Json, wait
 from drivers import COLLEAGUE, TRADER, unique
 
 YEAR_2019 = datetime.datetime(2019, 4, 1, tzinfo=datetime.UTC)
@@ -40,6 +40,7 @@ class ImportedHistory:
         assert self.call("ImportItems", room=self.room, items=[message, reaction]).get("added") == [0, 1]
         edited = message | {"text": self.edit, "editedUs": reaction["timeUs"]}
         assert self.call("ImportItems", room=self.room, items=[edited]).get("edited") == [0]
+        self.file = ImportedFile(self, self.author)
 
     def call(self, method: str, **body: object) -> Json:
         return self.cluster.call(self.operator, method, importNumber=self.number, **body)
@@ -49,8 +50,15 @@ class ImportedHistory:
         room = {"conversation": conversation, "visibility": "VISIBILITY_PRIVATE", "name": unique(), "members": members}
         return str(self.call("ImportRoom", **room)["room"])
 
+    def check_files(self, barred_author: str) -> None:
+        assert self.file.is_readable(), "control: an imported file is not readable"
+        infected = ImportedFile(self, self.author, unique(VIRUS))
+        assert infected.seq and not infected.is_readable(), "an infected imported file is readable"
+        barred = ImportedFile(self, self.cluster.id(barred_author))
+        assert not barred.seq and "FILE_BARRED" in str(barred.response.get("refused")), barred.response
+
     def values(self) -> list[str]:
-        return [self.text, self.edit, self.reaction, self.name, self.source_author]
+        return [self.text, self.edit, self.reaction, self.name, self.source_author, self.file.name]
 
     def check_barrier(self, researcher: str) -> None:
         room, hidden, shown = self.create_room("C2", TRADER), unique(), unique()
@@ -67,6 +75,7 @@ class ImportedHistory:
                 missing = [value for value in self.values() if value.encode() not in found.formats[name]]
                 assert not missing, f"the {name} export lacks the imported values {missing}"
                 assert name == "jsonl" or MARK in found.formats[name], f"the {name} export has no import mark"
+            assert self.file.is_exported_in(found), "an export lacks an imported file"
             reader = [sys.executable, "-B", str(protos.ROOT / "tests/reader/export.py"), str(found.folder)]
             read = subprocess.run(reader, capture_output=True, text=True, check=False)
             assert "imported claims" in read.stdout, read
@@ -76,4 +85,34 @@ class ImportedHistory:
         found = export("--format=eml,html,rsmf")
         kept = [value for value in self.values() if value.encode() in found.everything]
         assert not kept, f"imported values survive their author's erasure: {kept}"
+        assert not self.file.is_readable() and not self.file.has_trace_in(found), "an imported file survives erasure"
         assert b'"imported":{"claim":true},' in found.formats["jsonl"], "an erased entry has lost its import mark"
+
+
+class ImportedFile:
+    """A file that a later import adds to a message. It has a room of its own, which no other hold covers."""
+
+    def __init__(self, history: ImportedHistory, author: str, content: str = "") -> None:
+        cluster = self.cluster = history.cluster
+        self.name, self.content = unique(), (content or unique()).encode()
+        self.room = history.create_room(unique(), COLLEAGUE)
+        message = item("MESSAGE", author, 0, text="attached")
+        assert history.call("ImportItems", room=self.room, items=[message]).get("added") == [0]
+        upload = cluster.upload(history.operator, f"{self.name}.txt", self.content)
+        files = item("FILES", author, 0, target=message["id"]) | {"files": [upload]}
+        self.response = history.call("ImportItems", room=self.room, items=[files])
+        wait(
+            "the scanner", lambda: "FILE_STATE_WAITING" not in str(cluster.call(COLLEAGUE, "ListFiles", room=self.room))
+        )
+        events = cluster.call(COLLEAGUE, "ListHistory", room=self.room)["events"]
+        # Empty if the file was refused.
+        self.seq = next((event["seq"] for event in events if self.name in str(event)), "")
+
+    def is_readable(self) -> bool:
+        return self.content in self.cluster.download(COLLEAGUE, self.room, self.seq)
+
+    def has_trace_in(self, export: Export) -> bool:
+        return self.name.encode() in export.everything or self.content in export.everything
+
+    def is_exported_in(self, export: Export) -> bool:
+        return self.name.encode() in export.formats["jsonl"] and self.content in export.formats["jsonl"]

@@ -21,8 +21,9 @@ import fields
 from cluster import FORMATS, GUEST, HOOK_HOST, TIMEOUT_SECONDS, VIRUS, Cluster, Export, Json, Refused, Scanner, wait
 from drivers import COLLEAGUE, DRIVERS, TRADER, Medium, Sample, unique
 from forget import BotOwner, withhold_room
-from identifiers import AccountNames, check_mentions
-from imports import ImportedHistory
+from hook_mentions import check_hook_mentions, check_imported_id
+from identifiers import AccountNames, check_direct_message, check_mentions
+from imports import ImportedFile, ImportedHistory
 from indirect import IndirectContent
 from profiles import HELD_USER, Pictures
 
@@ -335,6 +336,8 @@ class Matrix:
 
     def identifiers(self) -> None:
         check_mentions(self.cluster)
+        check_hook_mentions(self.cluster, author("research", self.fields[0]))
+        check_direct_message(self.cluster, author("research", self.fields[0]))
         self.account_names.check_barrier()
         self.account_names.invite(OFFICER, COLLEAGUE)
         self.wait_for_index()
@@ -345,6 +348,12 @@ class Matrix:
     def imports(self) -> None:
         history = ImportedHistory(self.cluster, OFFICER, APPROVER)
         history.check_barrier(author("research", self.fields[0]))
+        history.check_files(author("nofiles", self.fields[0]))
+        # Expiry proceeds from the oldest entry, so it passes the held file first.
+        self.held_file = ImportedFile(history, self.cluster.id(HELD_USER))
+        self.expiring_file = ImportedFile(history, self.cluster.id("bob"))
+        assert self.expiring_file.is_exported_in(self.cluster.export()), "control: an imported file is not exported"
+        check_imported_id(history)
         assert self.is_queued(history.edit), "an imported text that a rule logs is not in the review queue"
         self.wait_for_index()
         assert self.search(history.text).get("hits"), "search misses an imported text"
@@ -366,7 +375,8 @@ class Matrix:
 
         def have_expired() -> bool:
             data = self.cluster.export().everything
-            return office.encode() not in data and not any(sample.has_trace_in(data) for sample in samples)
+            others = office.encode(), self.expiring_file.content
+            return not any(other in data for other in others) and not any(each.has_trace_in(data) for each in samples)
 
         # The checks below name the fields that did not expire.
         with contextlib.suppress(TimeoutError):
@@ -378,6 +388,8 @@ class Matrix:
         assert self.search(title).get("hits"), "search misses a profile value that is in use"
         assert not self.search(office).get("hits"), "a replaced profile value did not expire"
         self.expect("legal hold", lambda sample: sample.is_readable_in(export.formats["jsonl"]), "lost by expiry")
+        assert not self.expiring_file.has_trace_in(export), "an imported file did not expire"
+        assert self.held_file.is_exported_in(export), "a held imported file was lost by expiry"
         self.indirect.check(OFFICER, self.export)
 
     def run(self) -> None:
