@@ -88,8 +88,7 @@ fn print_findings(findings: &Findings, args: &ExportArgs) -> Result<()> {
     notes.extend(missing_files_warning(findings.source, findings.missing_files, args));
     if findings.existing_names.as_ref().is_some_and(|names| !names.is_empty()) {
         notes.push(
-            "A channel is never merged into a room with the same name, unless an earlier import of this workspace \
-             created that room. Rename the existing room to avoid confusion."
+            "A channel is never merged into another room with the same name. Rename the existing room to avoid confusion."
                 .to_owned(),
         );
     }

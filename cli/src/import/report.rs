@@ -24,12 +24,6 @@ pub(super) fn print_report(report: &Report, output: Output) -> Result<()> {
         [kind.to_owned()].into_iter().chain(counts).collect::<Vec<_>>()
     });
     render::table(&["", "added", "already present", "edited", "refused"], rows)?;
-    if report.files.already_present > 0 {
-        print::line(
-            "\nA file counts as already present if its message is. If an earlier import left the file out, it is \
-                 still missing, so keep your copy.",
-        )?;
-    }
     print_rooms_without_members(&report.rooms_without_members)?;
     print_left_out(&report.left_out)?;
     print_unusable(&report.unusable_records)?;
@@ -130,6 +124,7 @@ fn explain(reason: &str) -> String {
         Some(Refusal::AlreadyMember) => "the room has members whom the export does not list".to_owned(),
         Some(Refusal::ContactNeeded) => "the policy requires an approved contact between the users".to_owned(),
         Some(refusal) => refusal.to_string().split(':').next().unwrap_or_default().to_owned(),
+        None if reason == "FILES_MISSING" => "the first copy stays until a run has its files".to_owned(),
         None => return reason.to_owned(),
     };
     format!("{reason}: {explanation}")

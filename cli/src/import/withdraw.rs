@@ -13,6 +13,7 @@ pub(super) async fn run(options: &ConnectArgs, number: u64, retry: &RetryArgs) -
     let client = options.connect_with_deadline(REQUEST_DEADLINE).await?;
     let done = withdraw::run(&client, number, retry.request_id).await?;
     let Withdrawal { erased, held, retained, removed_members, .. } = done;
+    let state = if held + retained > 0 { "partly withdrawn" } else { "withdrawn" };
     if options.output == Output::Json {
         print::line(&serde_json::to_string(&done)?)?;
     } else if let Some(request) = &done.approval_request {
@@ -22,7 +23,7 @@ pub(super) async fn run(options: &ConnectArgs, number: u64, retry: &RetryArgs) -
         print::line(&format!("When it is approved, run again: hansard import withdraw {number}"))?;
     } else {
         print::line(&format!(
-            "Import {number} is withdrawn. Erased messages: {erased}. Ended memberships: {removed_members}."
+            "Import {number} is {state}. Erased messages: {erased}. Ended memberships: {removed_members}."
         ))?;
         if held + retained > 0 {
             print::line(&format!(

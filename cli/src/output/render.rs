@@ -139,6 +139,8 @@ pub(crate) fn event_at(event: &Event, time: fn(i64) -> String, sender: &str, per
         "left" if event.imported.is_some() => "took part".to_owned(),
         "left" => "left".to_owned(),
         "invited" => format!("invited {person}"),
+        "removed" if event.imported.is_some() => "is no longer a member".to_owned(),
+        "role" if event.imported.is_some() => format!("is now {}", role(event.role)),
         "removed" => format!("removed {person}{reason_suffix}"),
         "role" => format!("made {person} {}", role(event.role)),
         "closed" => format!("closed the room{reason_suffix}"),

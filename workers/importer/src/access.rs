@@ -1,6 +1,6 @@
 //! Finds where access in Hansard differs from that in the source, and predicts the refusals that protect it.
 
-use std::collections::HashMap;
+use std::collections::{HashMap, HashSet};
 
 use anyhow::Result;
 use futures_util::{StreamExt, TryStreamExt, stream};
@@ -62,7 +62,8 @@ pub(super) fn changes(survey: &Survey, cluster: Option<(&Mapping, &Earlier)>) ->
     }
     let Some((mapping, earlier)) = cluster else { return changes };
     if earlier.is_outdated {
-        let description = "is older than an export that was imported, so it changes no members and deletes nothing";
+        let description = "is older than an export that was imported, so it changes no members, deletes nothing, and \
+                           can add messages that were deleted since";
         add("older_export", false, "the export", description);
     }
     for Participant { user, account, .. } in &mapping.0 {
@@ -104,7 +105,8 @@ fn handover(Participant { user, account, .. }: &Participant, earlier: &Earlier) 
     let after = account.as_ref().map_or_else(|_| earlier.locked_id(&user.id), |account| account.id.clone());
     let from = if before.id == earlier.locked_id(&user.id) { "a locked account" } else { account_name(before) };
     let to = account.as_ref().map_or("a locked account", account_name);
-    let description = format!("({}) moves from {from} to {to}, with their rooms and direct messages", user.id);
+    let what = if earlier.is_outdated { "only their direct messages" } else { "their rooms and direct messages" };
+    let description = format!("({}) moves from {from} to {to}, with {what}", user.id);
     (before.id != after).then(|| correction("handover", &user.name, description))
 }
 
@@ -113,6 +115,8 @@ fn handover(Participant { user, account, .. }: &Participant, earlier: &Earlier) 
 pub(super) struct Preview {
     pub(super) changes: Vec<AccessChange>,
     pub(super) refusals: Vec<ExpectedRefusal>,
+    /// The ids of the conversations that already have a room.
+    pub(super) imported: HashSet<String>,
     /// Whether the cluster's release cannot predict refusals.
     pub(super) is_unsupported: bool,
 }
@@ -125,11 +129,14 @@ pub(super) async fn preview(client: &Client, survey: &Survey, mapping: &Mapping,
             names.insert(&known.person, account.as_ref().map_or(&user.name, account_name));
         }
     }
+    let locked = earlier.people.values().filter(|it| it.issuer.starts_with("import:") && !it.name.is_empty());
+    names.extend(locked.map(|it| (it.id.as_str(), it.name.as_str())));
     let context = Context { client, survey, earlier, accounts: &accounts, names };
     let rooms = stream::iter(&survey.rooms).map(|room| context.preview(room)).buffered(CONCURRENT_PREVIEWS);
     let merge = async |mut all: Preview, one: Preview| {
         all.changes.extend(one.changes);
         all.refusals.extend(one.refusals);
+        all.imported.extend(one.imported);
         Ok(Preview { is_unsupported: all.is_unsupported || one.is_unsupported, ..all })
     };
     rooms.try_fold(Preview::default(), merge).await
@@ -190,6 +197,7 @@ impl Context<'_> {
             );
         }
         let Some(existing) = existing else { return Ok(found) };
+        found.imported.insert(conversation.id.clone());
         added.retain(|person| refusals.members.iter().all(|(refused, _)| refused != person));
         let (was_public, is_public) =
             (existing.visibility() == Visibility::Public, request.visibility() == Visibility::Public);
@@ -201,7 +209,7 @@ impl Context<'_> {
         for person in &outsiders {
             refuse("ALREADY_MEMBER", format!("{} is no longer listed; remove them from the room", self.name(person)));
         }
-        if existing.unlisted_members > 0 && !is_public {
+        if existing.unlisted_members > 0 && request.visibility() == Visibility::Private {
             let count = existing.unlisted_members;
             let description =
                 format!("members who were added in Hansard: {count}; new history is refused if the export lacks one");
@@ -216,7 +224,7 @@ impl Context<'_> {
             let describe = |id: &String| correction(kind, &conversation.name, format!("{} {what}", self.name(id)));
             found.changes.extend(people.iter().map(describe));
         };
-        change("member_removed", &removed, "is removed, because the export no longer lists them");
+        change("member_removed", &removed, "is removed, because no member in the export is matched to this account");
         change("role_lowered", &demoted, "gets the lower role that they have in the export");
         change("member_added", &added, "becomes a member, unless they have already been one in Hansard");
         if is_public && !was_public {

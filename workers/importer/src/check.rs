@@ -107,12 +107,7 @@ pub async fn run(client: Option<&Client>, input: &Input, write_map: Option<&Path
             earlier => (earlier?, true),
         };
         let mapping = &*mapping.insert(Mapping::new(&survey, &earlier, input)?);
-        let (public, joined) =
-            (room_names(client, RoomFilter::Public).await?, room_names(client, RoomFilter::Joined).await?);
-        let channels =
-            survey.rooms.iter().map(|room| &room.conversation).filter(|it| it.kind != ConversationKind::Direct);
-        let is_in_use = |name: &String| [&public, &joined].iter().any(|names| names.contains(&name.to_lowercase()));
-        existing_names = Some(channels.map(|channel| channel.name.clone()).filter(is_in_use).collect());
+        let mut imported = HashSet::new();
         access_changes = access::changes(&survey, Some((mapping, &earlier)));
         if is_operator {
             let preview = access::preview(client, &survey, mapping, &earlier).await?;
@@ -120,8 +115,20 @@ pub async fn run(client: Option<&Client>, input: &Input, write_map: Option<&Path
                 skipped.push("the policy and existing rooms, because the cluster runs an older release".to_owned());
             }
             access_changes.extend(preview.changes);
-            expected_refusals = Some(preview.refusals);
+            (expected_refusals, imported) = (Some(preview.refusals), preview.imported);
         }
+        let (public, joined) =
+            (room_names(client, RoomFilter::Public).await?, room_names(client, RoomFilter::Joined).await?);
+        let channels =
+            survey.rooms.iter().map(|room| &room.conversation).filter(|it| it.kind != ConversationKind::Direct);
+        let is_in_use = |name: &String| [&public, &joined].iter().any(|names| names.contains(&name.to_lowercase()));
+        existing_names = Some(
+            channels
+                .filter(|it| !imported.contains(&it.id))
+                .map(|channel| channel.name.clone())
+                .filter(is_in_use)
+                .collect(),
+        );
     }
     if let (Some(mapping), Some(path)) = (&mapping, write_map) {
         mapping.write(path)?;

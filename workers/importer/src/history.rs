@@ -56,6 +56,12 @@ impl History {
         self.removed.contains(if item.kind() == ImportItemKind::Message { &item.id } else { &item.target })
     }
 
+    /// Returns the number of files that the room shows for a message.
+    pub(super) fn file_count(&self, item: &ImportItem) -> usize {
+        let stored = self.by_source.get(&item.source_id).into_iter().flatten();
+        stored.filter(|it| !it.removed).map(|it| it.file_bytes.len()).sum()
+    }
+
     /// Returns those of a message's files that the room lacks, although it shows the message. Files are told apart by
     /// their sizes, so if one of several files of the same size is missing, all of them are returned.
     pub(super) fn missing_files(&self, item: &ImportItem, files: &[File]) -> Vec<File> {

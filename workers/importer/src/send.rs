@@ -99,7 +99,7 @@ struct RoomWriter<'a> {
     former_rooms: Vec<History>,
     /// Whether all messages in those rooms belong to this conversation.
     is_only_conversation: bool,
-    /// The export's ids of the messages that the cluster has refused.
+    /// The export's ids of the messages that stay in the former rooms, because this room lacks them or their files.
     refused_messages: HashSet<String>,
 }
 

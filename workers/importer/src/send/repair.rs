@@ -112,6 +112,12 @@ impl RoomWriter<'_> {
             let attached = files.next_if(|(at, _)| *at == position).map(|(_, files)| files);
             if item.kind() == ImportItemKind::Message {
                 self.note(&item);
+                // Moving the message would take these files from its readers.
+                let available = attached.as_ref().map_or(0, Vec::len).max(self.history.file_count(&item));
+                if self.former_rooms.iter().any(|room| room.file_count(&item) > available) {
+                    self.refused_messages.insert(item.source_id.clone());
+                    self.count_refused("deletions", "FILES_MISSING");
+                }
             }
             if self.former_rooms.iter().any(|room| room.is_removed(&item)) {
                 if item.kind() == ImportItemKind::Message {

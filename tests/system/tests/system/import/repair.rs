@@ -140,3 +140,26 @@ async fn only_a_complete_and_recent_export_deletes_messages() {
     assert_eq!(deleted_by(&[2, 4, 5]), 1);
     assert_eq!(readable(&ann, &room_named(&ann, "ops").await.id).await, ["1", "2", "4", "5"]);
 }
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn direct_message_moves_only_with_its_files() {
+    let (cluster, export) = (Cluster::start(&SMALL_CLUSTER), export());
+    create_accounts(&cluster, &["ann"]);
+    let (path, files) = (export.path(), export.beside("files"));
+    let mut upload = slack_message("UANN", 4, "The plan");
+    upload["files"] = json!([{"id": "F1", "name": "a.txt", "size": 1, "url_private": "https://files.example.com/F1"}]);
+    export.write_json("D1/2020-09-14.json", &json!([upload]));
+    std::fs::create_dir_all(format!("{files}/F1")).unwrap();
+    std::fs::write(format!("{files}/F1/a.txt"), "a").unwrap();
+    import(&cluster, &[&path, "--files", &files]);
+
+    create_accounts(&cluster, &["carl"]);
+    let report = import(&cluster, &[&path]);
+    assert_eq!(
+        (&report["movedMessages"], listed(&report["refused"], ["reason"])),
+        (&json!(3), vec![["FILES_MISSING"]])
+    );
+    let report = import(&cluster, &[&path, "--files", &files]);
+    assert_eq!([&report["movedMessages"], &report["files"]["added"]], [1, 1], "{report}");
+    assert_eq!(direct_messages(&client(&cluster, "ann").await).await.len(), 1);
+}
