@@ -33,13 +33,14 @@ use crate::quota::DailyCounts;
 use crate::read::office::{OfficeState, Partition};
 use crate::read::saved;
 use crate::store::keys;
+use crate::store::pages::{Object, Page};
 use crate::store::rows::Table;
 
 pub const EVENT_KEY_BYTES: usize = 24;
 
 /// Decodes a row's value in its table's format, and encodes it again. `key` is used for [`Table::Book`],
-/// [`Table::Keeping`] and [`Table::Imported`], and for [`Table::Event`], where it must have [`EVENT_KEY_BYTES`] bytes.
-/// Values without a format are returned unchanged.
+/// [`Table::Keeping`], [`Table::Imported`], [`Table::Page`] and [`Table::Object`], and for [`Table::Event`], where it
+/// must have [`EVENT_KEY_BYTES`] bytes. Values without a format are returned unchanged.
 pub fn row(table: Table, key: &[u8], bytes: &Bytes) -> Result<Vec<u8>, CodecError> {
     Ok(match table {
         Table::Head => {
@@ -120,6 +121,8 @@ pub fn row(table: Table, key: &[u8], bytes: &Bytes) -> Result<Vec<u8>, CodecErro
             Some(ImportKey::REVOKED) => row(Table::Member, key, bytes)?,
             _ => SeqRow::decode(bytes)?.encode(),
         },
+        Table::Page => Page::decode(key, bytes)?.encode(),
+        Table::Object => Object::decode(key, bytes)?.encode(),
         Table::Review => ReviewItem::decode(bytes)?.encode(),
         Table::OfficeState => OfficeState::decode(bytes)?.encode(),
         Table::Cut => Partition::decode(bytes)?.encode(),

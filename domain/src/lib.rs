@@ -4,6 +4,7 @@
 //! permissions, [`Shard::apply`] (the only transition of a room shard), the audit log with its RFC 6962 tree, the
 //! cluster's own state in [`meta`], and the [`placement`] algorithms.
 
+pub mod archive;
 mod audit_log;
 mod base;
 mod commands;

@@ -95,6 +95,8 @@ pub const MAX_NONCE_BYTES: usize = 24;
 pub const MAX_BATCH_COMMANDS: usize = 1_024;
 /// Bytes in one Raft entry, which the last command may exceed. Keeps replication frames short.
 pub const MAX_BATCH_BYTES: usize = 256 * 1_024;
+/// The minimum number of days for which a request id is remembered. After that, archiving its entry deletes it.
+pub const REQUEST_ID_DAYS: i64 = 90;
 /// Commands in one entry of the `meta` group, which has few writes.
 pub const MAX_META_COMMANDS: usize = 256;
 /// Bytes in a `meta` command. Sized for a bootstrap command with all nodes and shards.

@@ -1,14 +1,17 @@
 //! The state machine of a room shard. [`Shard::apply`] is its sole transition.
 
+use std::collections::BTreeMap;
+
 use crate::audit_log::event::{ContentState, target_of};
 use crate::base::ids::{PersonId, RoomId, ShardId};
 use crate::base::refusal::Refusal;
-use crate::commands::{self, Allowed, Done, Loaded, erase_contents};
+use crate::commands::{self, Allowed, Done, Loaded, archive, erase_contents};
 use crate::crypto::tree::Frontier;
 use crate::dedup::{DedupRow, Fingerprint, requests};
 use crate::level::FIRST;
 use crate::limits::{CACHED_MEMBERS, CACHED_ROOMS};
 use crate::lookup::head::load_head;
+use crate::lookup::pages::pages;
 use crate::meta::compliance::policy;
 use crate::model::time_index;
 use crate::proposal::batch::Batch;
@@ -18,10 +21,13 @@ use crate::rules::authorize::{Facts, authorize};
 use crate::rules::import::provenance_for;
 use crate::rules::meeting::Meeting;
 use crate::rules::rule_id::{COUNTED_REFUSAL, RuleId};
+use crate::rules::target::needs_target;
 use crate::stage::updates::RoomUpdates;
 use crate::stage::{Stage, WarmState};
 use crate::store::dyn_rows::{DynRows, ErrorTrap, ReadFailed};
+use crate::store::merged::PageTrap;
 use crate::store::overlay::Overlay;
+use crate::store::pages::PageId;
 use crate::store::rows::{Change, Key, Rows, Table};
 
 /// A room shard's in-memory state: its head, its audit log's Merkle tree, and recently used rooms and members.
@@ -30,6 +36,18 @@ pub struct Shard {
     warm: WarmState,
     /// Whether a batch failed half-way, so that the memory may be ahead of the rows.
     poisoned: bool,
+    /// The capacities of the caches of rooms and of members.
+    capacities: (usize, usize),
+}
+
+/// Consecutive commands of a batch.
+#[derive(Clone, Copy)]
+struct Part<'a> {
+    /// The batch's position among the batches that are committed together.
+    number: u32,
+    /// The first command's position in the batch.
+    first: u32,
+    commands: &'a [Command],
 }
 
 #[derive(Debug, Default)]
@@ -43,6 +61,9 @@ pub struct Applied {
     /// The rows from which content was erased. Their old versions, and the log up to this point, must be removed from
     /// disk within the deadline.
     pub erased: Vec<(Table, Key)>,
+    /// The position in `outcomes` of each [`Refusal::HistoryUnavailable`], and a page that its command needs. The command
+    /// has had no effect, and can be repeated after the page is recalled.
+    pub archived: Vec<(usize, PageId)>,
 }
 
 impl Shard {
@@ -56,7 +77,8 @@ impl Shard {
         let mut warm = WarmState::new(head, tail, rooms, members);
         warm.policy = policy::version_of_shard(rows)?;
         warm.has_time_index = rows.get(Table::TimeIndex, time_index::PROGRESS)?.is_some();
-        Ok(Self { id, warm, poisoned: false })
+        warm.has_pages = !pages(rows, None, 1)?.is_empty();
+        Ok(Self { id, warm, poisoned: false, capacities: (rooms, members) })
     }
 
     pub fn id(&self) -> ShardId {
@@ -102,12 +124,15 @@ impl Shard {
         assert!(!self.poisoned, "a batch failed half-way: load the shard again");
         self.poisoned = true;
         let guard = ErrorTrap::new(rows);
-        let reads_committed = |batch: &&Batch| {
-            batch.commands.iter().any(|c| matches!(c.action, Action::ForgetMarks {} | Action::BuildEntryIndex {}))
+        let parts = batches.iter().zip(0..).map(|(batch, number)| Part { number, first: 0, commands: &batch.commands });
+        let parts: Vec<_> = parts.collect();
+        let reads_committed = |command: &Command| match command.action {
+            Action::ForgetMarks {} | Action::BuildEntryIndex {} => batches.len() > 1,
+            action => matches!(action, Action::ChangeArchive {}),
         };
-        let applied = match batches {
-            [_, _, ..] if batches.iter().any(reads_committed) => self.apply_one_by_one(DynRows::new(&guard), batches),
-            _ => self.apply_together(DynRows::new(&guard), batches, 0),
+        let applied = match parts.iter().any(|part| part.commands.iter().any(reads_committed)) {
+            true => self.apply_one_by_one(DynRows::new(&guard), &parts),
+            false => self.apply_together(DynRows::new(&guard), &parts),
         };
         let applied = guard.release(applied)?;
         self.poisoned = false;
@@ -116,36 +141,83 @@ impl Shard {
 
     /// Applies each batch as if those before it were committed. `ForgetMarks` needs this, since what it deletes depends
     /// on how requests are grouped into blocks. So does `BuildEntryIndex`, which reads only committed entries.
-    fn apply_one_by_one(&mut self, rows: DynRows<'_>, batches: &[&Batch]) -> Result<Applied, ReadFailed> {
+    /// `ChangeArchive` replaces committed rows, so it also divides its batch.
+    fn apply_one_by_one(&mut self, rows: DynRows<'_>, batches: &[Part<'_>]) -> Result<Applied, ReadFailed> {
         let (mut overlay, mut all) = (Overlay::new(rows), Applied::default());
-        for (batch, number) in batches.iter().zip(0..) {
-            let applied = self.apply_together(overlay.as_dyn(), &[batch], number)?;
-            overlay.add(applied.changes);
-            all.outcomes.extend(applied.outcomes);
-            all.updates.append(applied.updates);
-            all.erased.extend(applied.erased);
+        let changes_archive = |command: &Command| matches!(command.action, Action::ChangeArchive {});
+        for batch in batches {
+            let mut first = 0;
+            for commands in batch.commands.chunk_by(|one, next| !changes_archive(one) && !changes_archive(next)) {
+                if changes_archive(&commands[0]) {
+                    all.outcomes.push(archive::apply(&mut overlay, &self.warm.head, &commands[0], &mut all.erased)?);
+                    self.warm.has_pages = true;
+                } else {
+                    let applied = self.apply_together(overlay.as_dyn(), &[Part { first, commands, ..*batch }])?;
+                    overlay.add(applied.changes);
+                    all.archived.extend(applied.archived.iter().map(|(at, page)| (all.outcomes.len() + at, *page)));
+                    all.outcomes.extend(applied.outcomes);
+                    all.updates.append(applied.updates);
+                    all.erased.extend(applied.erased);
+                }
+                first += commands.len() as u32;
+            }
         }
         Ok(Applied { changes: overlay.finish(), ..all })
     }
 
-    /// Applies batches in one stage. `first` is the first batch's position among the batches that are committed
-    /// together.
-    fn apply_together(&mut self, rows: DynRows<'_>, batches: &[&Batch], first: u32) -> Result<Applied, ReadFailed> {
-        let commands = batches.iter().map(|batch| batch.commands.len()).sum();
+    /// Applies batches in one stage. If a command reaches an archived row after it has changed something, the stage is
+    /// discarded and repeated without that command.
+    fn apply_together(&mut self, rows: DynRows<'_>, parts: &[Part<'_>]) -> Result<Applied, ReadFailed> {
+        let mut archived = BTreeMap::new();
+        loop {
+            if let Some(applied) = self.try_stage(rows, parts, &mut archived)? {
+                return Ok(applied);
+            }
+            self.warm = Self::load_with_caches(self.id, &rows, self.capacities.0, self.capacities.1)?.warm;
+        }
+    }
+
+    /// Skips the commands in `archived`, and adds those that need a page. Returns `None` if the stage was discarded.
+    fn try_stage(
+        &mut self,
+        rows: DynRows<'_>,
+        parts: &[Part<'_>],
+        archived: &mut BTreeMap<usize, PageId>,
+    ) -> Result<Option<Applied>, ReadFailed> {
+        let (commands, trap) = (parts.iter().map(|part| part.commands.len()).sum(), PageTrap::new(rows));
+        let rows = if self.warm.has_pages { trap.as_dyn() } else { rows };
         let mut stage = Stage::new(self.id, rows, &mut self.warm, commands);
         let mut outcomes = Vec::with_capacity(commands);
-        for (batch, number) in batches.iter().zip(first..) {
-            if number > first {
+        for (position, part) in parts.iter().enumerate() {
+            if position > 0 {
                 stage.end_batch();
             }
-            stage.begin_batch(number, &batch.commands);
-            for (command, at) in batch.commands.iter().zip(0..) {
+            stage.begin_batch(part.number, part.commands);
+            for (command, at) in part.commands.iter().zip(part.first..) {
                 stage.begin(at, command);
-                outcomes.push(apply_one(&mut stage, command)?);
+                if archived.is_empty() || !archived.contains_key(&outcomes.len()) {
+                    if let Ok(outcome) = apply_one(&mut stage, command) {
+                        outcomes.push(outcome);
+                        continue;
+                    }
+                    archived.insert(outcomes.len(), trap.take().ok_or(ReadFailed)?);
+                    if stage.has_changed {
+                        return Ok(None);
+                    }
+                }
+                // The first attempt may have got this far, and the result must not depend on the number of attempts.
+                adopt_versions(&mut stage, command);
+                outcomes.push(Outcome::Refused(Refusal::HistoryUnavailable));
             }
         }
         let (changes, updates, erased) = stage.finish();
-        Ok(Applied { outcomes, changes, updates, erased })
+        Ok(Some(Applied {
+            outcomes,
+            changes,
+            updates,
+            erased,
+            archived: std::mem::take(archived).into_iter().collect(),
+        }))
     }
 
     /// Erases the content at `seq` without a command, for tests of erasure's cleanup. Real replicas erase only by
@@ -158,7 +230,7 @@ impl Shard {
             let room = stage.load_room(room)?;
             erase_contents::entries(&mut stage, room, &[seq], 0, ContentState::Redacted)?;
             let (changes, updates, erased) = stage.finish();
-            Ok(Applied { outcomes: Vec::new(), changes, updates, erased })
+            Ok(Applied { changes, updates, erased, ..Applied::default() })
         };
         let applied = erase();
         guard.release(applied)
@@ -263,24 +335,26 @@ fn reauthorize(
     if command.policy < stage.warm.policy && policy_applies() {
         return Ok(Err(Refusal::PolicyChanged));
     }
-    let target = match command.action.target() {
-        Some(seq) => stage.event(room, seq)?.as_ref().map(target_of),
-        None => None,
-    };
-    let facts = Facts {
+    let mut facts = Facts {
         level,
         // Replicas see no tokens. The permit's rule shows that the proposer saw an operator's token.
         operator: command.rule == RuleId::OperatorsOperate.number(),
         room: stage.room(room),
         actor: stage.member(actor),
         subject: subject.and_then(|subject| stage.member(subject)),
-        target,
+        target: None,
         // Replicas do not know users' groups either. The rule carries the policy's verdict.
         meeting: Meeting::from_rule(command.rule),
         policy: command.policy,
         redacts: command.rule == RuleId::OperatorsRedact.number(),
         provenance: provenance_for(&command.action, stage.room(room), |key| stage.get(Table::Imported, key))?,
     };
+    // A command that is refused anyway must not cause a recall.
+    if let Some(seq) = command.action.target()
+        && (!stage.warm.has_pages || needs_target(command.actor, &command.action, &facts))
+    {
+        facts.target = stage.event(room, seq)?.as_ref().map(target_of);
+    }
     Ok(match authorize(command.actor, &command.action, &facts) {
         // The proposer refused this command without consulting the policy. If the room's rules now allow it, it must be
         // retried so that the policy is consulted.

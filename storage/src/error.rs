@@ -4,6 +4,7 @@ use std::io;
 use std::path::PathBuf;
 
 use hansard_domain::ClusterId;
+use hansard_domain::archive::{MergeError, PageId};
 use hansard_domain::level::{self, Release};
 
 use crate::codec::CodecError;
@@ -125,6 +126,18 @@ pub enum StoreError {
     Log(String),
     #[error("a snapshot is being installed into this shard: wait for it to finish")]
     Installing,
+    /// The read has reached archived history that is unavailable. The rows are intact, and it can be repeated.
+    #[error("the history of {0} is archived, and is unavailable: check the backup store")]
+    NeedsPage(PageId),
+}
+
+impl From<MergeError<Self>> for StoreError {
+    fn from(error: MergeError<Self>) -> Self {
+        match error {
+            MergeError::Store(error) => error,
+            MergeError::NeedsPage(page) => Self::NeedsPage(page),
+        }
+    }
 }
 
 #[derive(Clone, Debug, thiserror::Error)]

@@ -6,13 +6,15 @@ use std::path::Path;
 use std::sync::Arc;
 
 use bytes::Bytes;
+use hansard_domain::archive::PageSource;
 use hansard_domain::{Rows, ShardId, Table};
 
 use crate::disk::{Disk, DiskLock, RealDisk};
 use crate::encryption::{Encryptor, Keyring, decrypt_value};
-use crate::engine::{RocksEngine, RocksOptions, View};
+use crate::engine::{RocksEngine, RocksOptions, View, Visit};
 use crate::error::{OpenError, StoreError};
 use crate::identity::Identity;
+use crate::state::archived::{Source, merged};
 use crate::state::directory::{self, Keyspace, PREFIX, row_key};
 
 /// A data directory that is open read-only. No node can start on it while this value exists.
@@ -28,6 +30,15 @@ pub struct OfflineRows {
     view: Arc<dyn View>,
     keyspace: Keyspace,
     encryptor: Option<Arc<Encryptor>>,
+    source: Source,
+}
+
+impl OfflineRows {
+    /// Like [`ShardRows::with_pages`](crate::ShardRows::with_pages).
+    #[must_use]
+    pub fn with_pages(self, source: Arc<dyn PageSource>) -> Self {
+        Self { source: Some(source), ..self }
+    }
 }
 
 impl OfflineStore {
@@ -51,7 +62,12 @@ impl OfflineStore {
             for (id, listed) in listed.into_iter().filter(|(_, listed)| !listed.row.removed) {
                 shards.insert(
                     id,
-                    OfflineRows { view: view.clone(), keyspace: listed.row.keyspace, encryptor: encryptor.clone() },
+                    OfflineRows {
+                        view: view.clone(),
+                        keyspace: listed.row.keyspace,
+                        encryptor: encryptor.clone(),
+                        source: None,
+                    },
                 );
             }
         }
@@ -71,11 +87,26 @@ impl Rows for OfflineRows {
     type Error = StoreError;
 
     fn get(&self, table: Table, key: &[u8]) -> Result<Option<Bytes>, StoreError> {
+        Ok(merged(self, &self.source).get(table, key)?)
+    }
+
+    fn scan(
+        &self,
+        table: Table,
+        from: &[u8],
+        to: &[u8],
+        reverse: bool,
+        visit: &mut Visit<'_>,
+    ) -> Result<(), StoreError> {
+        Ok(merged(self, &self.source).scan(table, from, to, reverse, visit)?)
+    }
+
+    fn get_local(&self, table: Table, key: &[u8]) -> Result<Option<Bytes>, StoreError> {
         let row = self.view.get(&row_key(self.keyspace, table as u8, key))?;
         Ok(decrypt_value(self.encryptor.as_deref(), &*self.view, self.keyspace, (table as u8, key), row)?)
     }
 
-    fn scan(
+    fn scan_local(
         &self,
         table: Table,
         from: &[u8],

@@ -153,7 +153,9 @@ fn unreadable(error: StoreError) -> OpenError {
         StoreError::Engine(error) => OpenError::Engine(error),
         StoreError::Row(_) => OpenError::damaged(error.to_string(), "state/"),
         StoreError::Log(cause) => OpenError::io("writing the log")(io::Error::other(cause)),
-        StoreError::ShardGone | StoreError::Installing => OpenError::io("opening a shard")(io::Error::other(error)),
+        StoreError::ShardGone | StoreError::Installing | StoreError::NeedsPage(_) => {
+            OpenError::io("opening a shard")(io::Error::other(error))
+        }
     }
 }
 
@@ -308,7 +310,7 @@ fn assemble(
         };
         let front = fronts.get(&id).map_or_else(|| log.create(id, former_replicas.get(&id)), Arc::clone);
         shard.has_former.store(former_replicas.contains_key(&id), Ordering::Relaxed);
-        let rows = ShardRows { tables: Arc::clone(tables), shard, front, is_reader: false };
+        let rows = ShardRows { tables: Arc::clone(tables), shard, front, is_reader: false, source: None };
         let store = ShardStore { log: Arc::clone(log), rows, identity: Arc::clone(identity) };
         if let Some(Repair::Reset(position)) = repairs.get(&id) {
             store.log().purge(*position).wait().map_err(|e| StoreError::Log(e.to_string()))?;

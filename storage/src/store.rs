@@ -211,7 +211,7 @@ impl Store {
         shard.has_former.store(former.is_some(), Ordering::Relaxed);
         failpoint::pass(Point::ShardCreated);
         let front = self.inner.log.create(id, former.as_ref());
-        let rows = ShardRows { tables: Arc::clone(&self.inner.tables), shard, front, is_reader: false };
+        let rows = ShardRows { tables: Arc::clone(&self.inner.tables), shard, front, is_reader: false, source: None };
         let store = ShardStore { log: Arc::clone(&self.inner.log), rows, identity: Arc::clone(&self.inner.identity) };
         shards.insert(id, store.clone());
         Ok(store)

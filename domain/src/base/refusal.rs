@@ -237,6 +237,8 @@ refusals! {
     AlreadyAccepted = 253, "ALREADY_ACCEPTED", FailedPrecondition, "this user has already accepted the invitation: they can sign in, or reset their password";
     MailedRecently = 254, "MAILED_RECENTLY", FailedPrecondition, "an e-mail to this user was requested less than five minutes ago: wait, and then send it again";
     TooManyFollowers = 255, "TOO_MANY_FOLLOWERS", ResourceExhausted, "the thread has reached its limit of 1,000 followers";
+    /// The request needs archived history, which has not been fetched or recalled.
+    HistoryUnavailable = 261, "HISTORY_UNAVAILABLE", ResourceExhausted, "older history is temporarily unavailable: try again later";
 }
 
 impl Refusal {
@@ -251,7 +253,12 @@ impl Refusal {
         !matches!(self.kind(), RefusalKind::Aborted)
             && !matches!(
                 self,
-                Self::RoomClosed | Self::RequestReused | Self::NotFounded | Self::LevelTooLow | Self::TooManyToday
+                Self::RoomClosed
+                    | Self::RequestReused
+                    | Self::NotFounded
+                    | Self::LevelTooLow
+                    | Self::TooManyToday
+                    | Self::HistoryUnavailable
             )
     }
 }

@@ -23,6 +23,7 @@ use crate::store::rows::Table;
 
 mod acknowledge;
 mod adopt_policy;
+pub(crate) mod archive;
 mod branch;
 mod call;
 mod claim;

@@ -13,6 +13,7 @@ pub(super) fn apply(
     room: RoomAt,
     target: u64,
 ) -> Result<Done, ReadFailed> {
+    reply::check_root(stage, room, target)?;
     let draft = Draft { target: Some(target), ..Draft::default() };
     let done = add_entry(stage, allowed, Kind::Redaction, room, draft);
     let row = edit::change(stage, room, target, ContentState::Redacted)?;

@@ -36,6 +36,7 @@ pub(super) fn add(
     room: RoomAt,
     target: u64,
 ) -> Result<(Done, u64), ReadFailed> {
+    check_root(stage, room, target)?;
     let replied_to = stage.event(room, target)?.expect("authorisation found the target");
     let root = root_of(&replied_to).unwrap_or(target);
     let done = add_entry(stage, allowed, Kind::Reply, room, Draft { target: Some(root), ..Draft::default() });
@@ -49,6 +50,16 @@ pub(super) fn add(
         thread.latest.push(Reply { seq, time_us, author });
     })?;
     Ok((done, root))
+}
+
+/// Fails if the message is a reply whose thread is archived. That costs less before the command has changed anything.
+pub(super) fn check_root(stage: &Stage<'_>, room: RoomAt, seq: u64) -> Result<(), ReadFailed> {
+    if stage.warm.has_pages
+        && let Some(root) = stage.event(room, seq)?.as_ref().and_then(root_of)
+    {
+        stage.get(Table::Thread, &keys::event(room.id(), root))?;
+    }
+    Ok(())
 }
 
 /// Whether the reply would also be shown in a room in which its author may only reply. Authorisation cannot check this,

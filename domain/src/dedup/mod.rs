@@ -1,5 +1,6 @@
-//! Deduplication of requests: the same request id gets the same outcome for as long as the room is kept.
+//! Deduplication of requests: the same request id gets the same outcome until its entry is archived.
 
+pub(crate) mod forget;
 pub(crate) mod request_block;
 pub(crate) mod requests;
 mod small_bytes;

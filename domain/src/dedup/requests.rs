@@ -155,13 +155,17 @@ fn load_owner<R: Rows>(rows: &R, owner_cache: &mut OwnerCache, owner: &Owner) ->
     if let Some(index) = owner_cache.find(owner) {
         return Ok(index);
     }
+    Ok(owner_cache.put(*owner, OwnerState { highest: highest(rows, owner)?, pending: None }))
+}
+
+pub(super) fn highest<R: Rows>(rows: &R, owner: &Owner) -> Result<Option<RequestId>, R::Error> {
     let (from, to) = (keys::dedup(owner, LOWEST), keys::dedup(owner, HIGHEST));
     let mut highest = None;
     rows.scan(Table::Dedup, &from, &keys::after(&to), true, &mut |key, _| {
         highest = Some(keys::last_request(key));
         false
     })?;
-    Ok(owner_cache.put(*owner, OwnerState { highest, pending: None }))
+    Ok(highest)
 }
 
 /// Returns the only block, apart from the open one, that may contain `id`.
@@ -186,7 +190,7 @@ pub(crate) fn find<R: Rows>(rows: &R, owner: &Owner, id: RequestId) -> Result<Op
     Ok(block(rows, owner, id)?.and_then(|block| expect_intact(block.get(id), Table::Dedup)))
 }
 
-fn block<R: Rows>(rows: &R, owner: &Owner, id: RequestId) -> Result<Option<RequestBlock>, R::Error> {
+pub(super) fn block<R: Rows>(rows: &R, owner: &Owner, id: RequestId) -> Result<Option<RequestBlock>, R::Error> {
     let (from, to) = (keys::dedup(owner, id), keys::after(&keys::dedup(owner, HIGHEST)));
     let mut found = None;
     rows.scan(Table::Dedup, &from, &to, false, &mut |_, value| {

@@ -19,6 +19,9 @@ pub(crate) fn visit<R: Rows>(
     backwards: bool,
     visit: &mut Visit<'_>,
 ) -> Result<(), R::Error> {
+    if from > to {
+        return Ok(());
+    }
     let end = match backwards {
         // A block's key is its last seq, so the block that contains `to` may have a later key.
         true => last_of(rows, room, to)?.unwrap_or(to),

@@ -6,5 +6,6 @@ pub(crate) mod head;
 pub mod leaf;
 pub(crate) mod listing;
 pub(crate) mod mark;
+pub(crate) mod pages;
 pub mod record;
 pub(crate) mod selection;

@@ -237,6 +237,7 @@ pub(crate) const HOOK_REFUSALS: std::ops::RangeInclusive<u16> = 210..=215;
 pub(crate) const DRAFT_REFUSALS: std::ops::RangeInclusive<u16> = 230..=232;
 pub(super) const IMPORT_REFUSALS: std::ops::RangeInclusive<u16> = 233..=244;
 pub(crate) const GUEST_REFUSALS: std::ops::RangeInclusive<u16> = 251..=255;
+pub(super) const ARCHIVE_REFUSALS: std::ops::RangeInclusive<u16> = 261..=261;
 
 /// Returns the encoding of the refusals whose numbers `selects` accepts.
 pub(crate) fn refusal_lines(selects: impl Fn(u16) -> bool) -> Vec<(String, Vec<u8>)> {
@@ -254,6 +255,7 @@ fn outcomes_match_golden_file() {
         DRAFT_REFUSALS,
         IMPORT_REFUSALS,
         GUEST_REFUSALS,
+        ARCHIVE_REFUSALS,
     ];
     let mut lines = refusal_lines(|number| elsewhere.iter().all(|numbers| !numbers.contains(&number)));
     for repeated in [false, true] {

@@ -5,6 +5,7 @@ use crate::base::ids::{PersonId, RequestId};
 use crate::base::wire::{CodecError, Reader, Write};
 use crate::crypto::envelope::{Envelope, Salt};
 use crate::limits::{MAX_BATCH_BYTES, MAX_MENTIONED};
+use crate::proposal::archive::MAX_CHANGE_BYTES;
 use crate::proposal::review::Review;
 
 pub use crate::proposal::action::{Action, MARK_READ};
@@ -133,7 +134,10 @@ impl Command {
             None => None,
         };
         let action = Action::decode_from(room, r)?;
-        let content = Envelope::decode(r)?;
+        let content = match action {
+            Action::ChangeArchive {} => Envelope::decode_bounded(r, MAX_CHANGE_BYTES)?,
+            _ => Envelope::decode(r)?,
+        };
         let mut mentioned = Vec::new();
         if bits & same::MENTIONED != 0 {
             let count = r.count(MAX_MENTIONED)?;

@@ -2,6 +2,7 @@
 
 pub(crate) mod action;
 mod action_table;
+pub(crate) mod archive;
 pub(crate) mod batch;
 pub mod command;
 pub mod outcome;

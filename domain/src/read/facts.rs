@@ -8,6 +8,7 @@ use crate::proposal::command::{Action, Command};
 use crate::proposal::outcome::Outcome;
 use crate::rules::authorize::LoadedFacts;
 use crate::rules::import::provenance_for;
+use crate::rules::target::may_reach_target;
 use crate::store::rows::{Rows, Table};
 
 /// Loads the room, members and target message that the rules need to authorise `action`.
@@ -19,13 +20,14 @@ pub fn facts<R: Rows>(rows: &R, actor: PersonId, action: &Action) -> Result<Load
         Some(person) => super::member(rows, room, person)?,
         None => None,
     };
-    let target = match action.target() {
+    let member = super::member(rows, room, actor)?;
+    let target = match action.target().filter(|_| may_reach_target(action, member.as_ref(), true)) {
         Some(seq) => super::event(rows, room, seq)?.as_ref().map(target_of),
         None => None,
     };
     let state = super::room(rows, room)?;
     let provenance = provenance_for(action, state.as_ref(), |key| rows.get(Table::Imported, key))?;
-    Ok(LoadedFacts { room: state, actor: super::member(rows, room, actor)?, subject, target, provenance })
+    Ok(LoadedFacts { room: state, actor: member, subject, target, provenance })
 }
 
 /// Returns the outcome for a known request id: the original outcome, or a refusal if the id was used for another

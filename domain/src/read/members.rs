@@ -6,11 +6,13 @@ use crate::base::ids::{PersonId, RoomId};
 use crate::base::kind::Kind;
 use crate::base::refusal::Refusal;
 use crate::limits::MAX_PAGE;
-use crate::lookup::events;
+use crate::lookup::{events, pages};
 use crate::model::member::Member;
 use crate::model::room::{Role, Room};
 use crate::rules::authorize::non_member_refusal;
 use crate::store::keys;
+use crate::store::merged::Local;
+use crate::store::pages::PageKind;
 use crate::store::rows::{Rows, Table, expect_intact};
 
 /// The maximum number of rows that one call visits, including those of former members, of whom there may be many.
@@ -113,10 +115,10 @@ pub fn was_any_present<R: Rows>(rows: &R, id: RoomId, users: &BTreeMap<PersonId,
             return Ok(true);
         }
     }
-    // A membership shows only when the user last joined.
+    // A membership shows only when the user last joined. The entries that change memberships are never archived.
     let Some(latest_us) = users.values().max() else { return Ok(false) };
     let (mut found, mut visited) = (false, 0);
-    events::visit(rows, id, (1, u64::MAX), false, &mut |_, row| {
+    events::visit(&Local(rows), id, (1, u64::MAX), false, &mut |_, row| {
         visited += 1;
         let is_early = |user: PersonId| users.get(&user).is_some_and(|until_us| row.time_us < *until_us);
         found = visited > MAX_SEARCHED_ENTRIES || is_early(row.actor) || row.person.is_some_and(is_early);
@@ -140,7 +142,7 @@ impl MemberCursor {
 }
 
 /// The memberships that may have changed between two positions, without an access check. Returns `None` if finding
-/// them takes more than `limit` entries, or if the history between the positions is not continuous.
+/// them takes more than `limit` entries, or if the history between the positions is archived or not continuous.
 ///
 /// This relies on every change of membership adding an entry that names the user as its actor or subject.
 pub fn changed_memberships<R: Rows>(
@@ -153,6 +155,9 @@ pub fn changed_memberships<R: Rows>(
     let Some(mut remaining) = others else { return Ok(None) };
     let (mut users, mut visited) = (Vec::new(), 0);
     if remaining > 0 {
+        if pages::next(rows, PageKind::Room(id), from.head + 1)?.is_some() {
+            return Ok(None);
+        }
         events::visit(rows, id, (from.head + 1, to.head), false, &mut |_, row| {
             visited += 1;
             if (!row.kind.is_message() || row.is_imported()) && row.kind != Kind::RoomRestored {

@@ -1,6 +1,7 @@
 //! Reads for clients and workers: pure functions of a shard's rows that return what the caller may see.
 
 pub mod acknowledgements;
+pub(crate) mod archive_plan;
 pub mod attached;
 pub mod audit;
 pub mod branches;

@@ -14,8 +14,8 @@ use crate::crypto::envelope::Body;
 use crate::level::GOVERNED_CONTENT;
 use crate::limits::MAX_ERASED;
 use crate::lookup::entry_index;
-use crate::lookup::events;
 use crate::lookup::listing::{Listing, ids_after};
+use crate::lookup::{events, pages};
 use crate::meta::compliance::audit::{self, ResolvedExtent};
 use crate::model::content::Content;
 use crate::store::rows::{Rows, Table};
@@ -315,11 +315,15 @@ pub fn due<R: Rows>(
 
     let state = if with_labels { super::room(rows, room)? } else { None };
     let imported_seq = if shortest_us == i64::MAX { 0 } else { last_imported(rows, room)? };
-    events::visit(rows, room, (after + 1, u64::MAX), false, &mut |seq, row| {
+    // An archived page is not fetched before something in it may be due.
+    let range = (after + 1, after.saturating_add(MAX_VISITED_ENTRIES as u64));
+    let young = pages::first_written_after(rows, room, range, now_us.saturating_sub(shortest_us))?;
+    let (end, mut has_ended) = (young.map_or(u64::MAX, |page| page.first - 1), false);
+    events::visit(rows, room, (after + 1, end), false, &mut |seq, row| {
         let time_us = row.original_time_us();
         let earliest_us = time_us.saturating_add(shortest_us);
         if earliest_us > now_us && seq > imported_seq {
-            due.next_us = due.next_us.min(earliest_us);
+            (due.next_us, has_ended) = (due.next_us.min(earliest_us), true);
             return false;
         }
         left -= 1;
@@ -348,6 +352,15 @@ pub fn due<R: Rows>(
         due.next = (!has_budget).then_some(seq);
         has_budget
     })?;
+    if let Some(page) = young.filter(|_| !has_ended && due.next.is_none()) {
+        let earliest_us = page.written_us.saturating_add(shortest_us);
+        if page.first > imported_seq {
+            due.next_us = due.next_us.min(earliest_us);
+        } else {
+            due.keep(earliest_us);
+            (due.scanned, due.next) = (page.id.last, Some(page.id.last));
+        }
+    }
     let mut spent = 0;
     for (number, (seq, row)) in old.into_iter().enumerate() {
         spent += span(seq, &row);

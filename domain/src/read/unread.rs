@@ -2,6 +2,8 @@
 //!
 //! Each entry stores the number of messages in its room so far, so the difference to the head costs two reads. Author
 //! and redaction are stored only in the entries themselves, so a bounded number of them is scanned.
+//!
+//! No archived page is fetched. Like the messages beyond that bound, all archived messages above a mark count as unread.
 
 use super::mentions;
 use crate::audit_log::event::EventRow;
@@ -9,11 +11,12 @@ use crate::base::ids::{PersonId, RoomId};
 use crate::base::kind::Kind;
 use crate::limits::MAX_PAGE;
 use crate::lookup::listing::Listing;
-use crate::lookup::{events, mark};
+use crate::lookup::{events, mark, pages};
 use crate::model::member::Member;
 use crate::model::room::Room;
 use crate::model::row::{Row, SeqRow};
 use crate::store::keys;
+use crate::store::merged::Local;
 use crate::store::rows::{Rows, Table};
 
 /// The maximum number of entries that are scanned per room. Beyond them, the user's own and redacted messages count as
@@ -100,10 +103,7 @@ pub(super) fn count<R: Rows>(
     let base = match after {
         0 => 0,
         seq if seq >= room.head => room.messages,
-        seq => match super::event(rows, id, seq)? {
-            Some(row) => row.messages,
-            None => messages_before(rows, id, seq)?,
-        },
+        seq => messages_through(rows, id, seq)?,
     };
     let marked = SeqRow::stored(Table::UnreadMark, rows.get(Table::UnreadMark, &keys::person_room(person, id))?);
     // Rows are read one by one: a message and a mark above it may have been committed since the room's row was read.
@@ -146,19 +146,25 @@ fn split_at_import<R: Rows>(
     if head.saturating_sub(after) > messages + MAX_UNCOUNTED
         && let Some(imported) =
             super::imported::room(rows, room)?.filter(|it| (after + 1..=head).contains(&it.last_seq))
-        && let Some(last) = super::event(rows, room, imported.last_seq)?
     {
-        split = (imported.last_seq, last.messages.saturating_sub(base).min(messages));
+        let last = messages_through(rows, room, imported.last_seq)?;
+        split = (imported.last_seq, last.saturating_sub(base).min(messages));
     }
     Ok([((after + 1, split.0), split.1), ((split.0 + 1, head), messages - split.1)])
 }
 
-/// Returns the number of messages below a seq that has no entry. A read mark may be at a seq that was lost in a
-/// restore.
-fn messages_before<R: Rows>(rows: &R, room: RoomId, seq: u64) -> Result<u64, R::Error> {
-    let mut messages = 0;
-    events::visit(rows, room, (1, seq), true, &mut |_, row| {
-        messages = row.messages;
+/// Returns the number of messages up to a seq. It may have no entry, because a restore has lost it.
+fn messages_through<R: Rows>(rows: &R, room: RoomId, seq: u64) -> Result<u64, R::Error> {
+    let local = Local(rows);
+    if let Some(row) = super::event(&local, room, seq)? {
+        return Ok(row.messages);
+    }
+    if let Some(page) = pages::around(rows, room, seq)? {
+        return Ok(page.messages_through(seq));
+    }
+    let mut messages = pages::before(rows, room, seq)?.map_or(0, |page| page.messages_through(page.id.last));
+    events::visit(&local, room, (1, seq), true, &mut |_, row| {
+        messages = messages.max(row.messages);
         false
     })?;
     Ok(messages)
@@ -188,7 +194,7 @@ fn scan<R: Rows>(
         return Ok(ScanCounts::default());
     }
     let (mut found, mut seen) = (0, ScanCounts::default());
-    events::visit(rows, room, entries, false, &mut |_, row| {
+    events::visit(&Local(rows), room, entries, false, &mut |_, row| {
         left -= 1;
         budget.entries -= 1;
         budget.bytes = budget.bytes.saturating_sub(row.max_encoded_len());

@@ -3,8 +3,10 @@
 use super::{Unread, room_view, unread};
 use crate::base::ids::{PersonId, RoomId};
 use crate::limits::MAX_PAGE;
-use crate::lookup::{events, mark};
+use crate::lookup::{events, mark, pages};
 use crate::model::room::Notify;
+use crate::store::merged::Local;
+use crate::store::pages::PageKind;
 use crate::store::rows::{Rows, Table};
 
 /// The maximum number of a user's rooms that are scanned per shard.
@@ -71,10 +73,14 @@ impl UnreadSummary {
             return Ok(());
         }
         let (mut since_us, first) = (0, member.since.max(counts.read + 1));
-        events::visit(rows, room, (first, u64::MAX), false, &mut |_, row| {
+        let page = pages::next(rows, PageKind::Room(room), first)?;
+        events::visit(&Local(rows), room, (first, page.map_or(u64::MAX, |page| page.first)), false, &mut |_, row| {
             since_us = row.time_us;
             false
         })?;
+        if let (0, Some(page)) = (since_us, page) {
+            since_us = page.first_us;
+        }
         if self.oldest_us == 0 || (since_us != 0 && since_us < self.oldest_us) {
             self.oldest_us = since_us;
         }

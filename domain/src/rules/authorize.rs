@@ -35,6 +35,7 @@ pub fn authorize(actor: PersonId, action: &Action, facts: &Facts<'_>) -> Result<
         Action::OfficeIsolated { .. }
         | Action::OfficeBack { .. }
         | Action::NoteLease { .. }
+        | Action::ChangeArchive {}
         | Action::ClaimReminder { .. }
         | Action::Remind { .. }
         | Action::EndReminding { .. }

@@ -9,3 +9,4 @@ pub(crate) mod import;
 pub(crate) mod meeting;
 mod room_settings;
 pub(crate) mod rule_id;
+pub(crate) mod target;

@@ -84,6 +84,8 @@ pub(crate) struct WarmState {
     pub(crate) policy: u64,
     /// Whether commands maintain the time index, which may still be incomplete.
     pub(crate) has_time_index: bool,
+    /// Whether some rows may be archived. If not, reads need not check for pages.
+    pub(crate) has_pages: bool,
     leaves: Leaves,
     rooms: Cache<RoomId, CachedRoom>,
     members: Cache<(RoomId, PersonId), CachedRow<Member>>,
@@ -109,6 +111,7 @@ impl WarmState {
             head,
             policy: 0,
             has_time_index: false,
+            has_pages: false,
             leaves: Leaves::new(tail),
             rooms,
             members,
@@ -132,6 +135,8 @@ pub(crate) struct Stage<'a> {
     pub(crate) shard: ShardId,
     pub(crate) rows: DynRows<'a>,
     pub(crate) warm: &'a mut WarmState,
+    /// Whether the current command has changed anything. Every method that changes the state sets it.
+    pub(crate) has_changed: bool,
     dirty_rooms: Vec<CacheIndex>,
     dirty_members: Vec<CacheIndex>,
     changes: Changes,
@@ -152,6 +157,7 @@ impl<'a> Stage<'a> {
             shard,
             rows,
             warm,
+            has_changed: false,
             dirty_rooms: Vec::new(),
             dirty_members: Vec::new(),
             changes: Changes::with_capacity(commands),
@@ -174,7 +180,7 @@ impl<'a> Stage<'a> {
 
     /// Begins the command at position `at` of the current batch.
     pub(crate) fn begin(&mut self, at: u32, command: &Command) {
-        self.at.1 = at;
+        (self.at.1, self.has_changed) = (at, false);
         self.committed += usize::from(is_recorded(command));
     }
 
@@ -220,11 +226,13 @@ impl<'a> Stage<'a> {
 
     /// Returns the room and marks it as changed. Panics if it does not exist, which authorisation must have ruled out.
     pub(crate) fn room_mut(&mut self, at: RoomAt) -> &mut Room {
+        self.has_changed = true;
         let cached = mark_dirty(&mut self.warm.rooms.at_mut(at.index).row, at.index, &mut self.dirty_rooms);
         cached.as_mut().expect("authorisation found the room")
     }
 
     pub(crate) fn put_room(&mut self, at: RoomAt, room: Room) {
+        self.has_changed = true;
         *mark_dirty(&mut self.warm.rooms.at_mut(at.index).row, at.index, &mut self.dirty_rooms) = Some(room);
     }
 
@@ -236,11 +244,13 @@ impl<'a> Stage<'a> {
     /// Returns the membership and marks it as changed. Panics if it does not exist, which authorisation must have ruled
     /// out.
     pub(crate) fn member_mut(&mut self, at: MemberAt) -> &mut Member {
+        self.has_changed = true;
         let cached = mark_dirty(self.warm.members.at_mut(at.index), at.index, &mut self.dirty_members);
         cached.as_mut().expect("authorisation found the member")
     }
 
     pub(crate) fn put_member(&mut self, at: MemberAt, member: Member) {
+        self.has_changed = true;
         *mark_dirty(self.warm.members.at_mut(at.index), at.index, &mut self.dirty_members) = Some(member);
     }
 
@@ -260,6 +270,7 @@ impl<'a> Stage<'a> {
 
     /// Writes a row that [`Stage::get`] can read, or deletes it if `value` is `None`. The last write wins.
     pub(crate) fn put(&mut self, table: Table, key: &[u8], value: Option<Vec<u8>>) {
+        self.has_changed = true;
         self.changes.put(table, key, value);
     }
 
@@ -283,6 +294,7 @@ impl<'a> Stage<'a> {
         id: RequestId,
         write: impl FnOnce(&mut Vec<u8>),
     ) -> Result<(), ReadFailed> {
+        self.has_changed = true;
         let WarmState { scratch, owner_cache, requests, .. } = &mut *self.warm;
         scratch.clear();
         write(scratch);
@@ -324,10 +336,12 @@ impl<'a> Stage<'a> {
 
     /// Notes that a row was erased in part or entirely, so that its old bytes are removed from disk.
     pub(crate) fn erased(&mut self, table: Table, key: &[u8]) {
+        self.has_changed = true;
         self.erased.push((table, Key::new(key)));
     }
 
     fn blocks_of(&mut self, room: RoomAt) -> u32 {
+        self.has_changed = true;
         let WarmState { rooms, blocks, .. } = &mut *self.warm;
         *rooms.at_mut(room.index).blocks.get_or_insert_with(|| blocks.begin(room.id, room.index))
     }
@@ -359,6 +373,7 @@ impl<'a> Stage<'a> {
     }
 
     fn push_leaf(&mut self, header: &Header, commitment: &Commitment, content: &[u8]) {
+        self.has_changed = true;
         self.index_entry(header, content);
         let WarmState { head, leaves, .. } = &mut *self.warm;
         head.last_us = header.time_us;
@@ -369,6 +384,7 @@ impl<'a> Stage<'a> {
     /// Replaces a committed request block with `lighter`, or deletes it. Skipped if these batches insert a request into
     /// the same block.
     pub(crate) fn forget_requests(&mut self, key: Key, lighter: Option<Vec<u8>>) {
+        self.has_changed = true;
         self.forgotten.push((key, lighter));
     }
 

@@ -12,7 +12,7 @@ use crate::store::rows::{Rows, Table};
 #[error("cannot read from storage")]
 pub(crate) struct ReadFailed;
 
-/// Lends rows to a state machine, and holds the first error that a read returns.
+/// Lends the local rows to a state machine, and holds the first error that a read returns.
 pub(crate) struct ErrorTrap<'a, R: Rows> {
     rows: &'a R,
     error: OnceCell<R::Error>,
@@ -48,7 +48,7 @@ pub(crate) type Visit<'a> = dyn FnMut(&[u8], &[u8]) -> bool + 'a;
 
 impl<R: Rows> Readable for ErrorTrap<'_, R> {
     fn get(&self, table: Table, key: &[u8]) -> Result<Option<Bytes>, ReadFailed> {
-        self.trap(self.rows.get(table, key))
+        self.trap(self.rows.get_local(table, key))
     }
 
     fn scan(
@@ -58,7 +58,7 @@ impl<R: Rows> Readable for ErrorTrap<'_, R> {
         reverse: bool,
         visit: &mut Visit<'_>,
     ) -> Result<(), ReadFailed> {
-        self.trap(self.rows.scan(table, range.0, range.1, reverse, visit))
+        self.trap(self.rows.scan_local(table, range.0, range.1, reverse, visit))
     }
 }
 

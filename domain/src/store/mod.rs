@@ -4,5 +4,8 @@ pub(crate) mod cache;
 pub(crate) mod changes;
 pub(crate) mod dyn_rows;
 pub(crate) mod keys;
+pub(crate) mod merged;
 pub(crate) mod overlay;
+pub(crate) mod page_rows;
+pub(crate) mod pages;
 pub mod rows;

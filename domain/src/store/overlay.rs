@@ -28,6 +28,11 @@ impl<'a> Overlay<'a> {
         self.changes.extend(changes.into_iter().map(|Change { table, key, value }| ((table, key.to_vec()), value)));
     }
 
+    /// Writes a row, or deletes it if `value` is `None`.
+    pub(crate) fn put(&mut self, table: Table, key: &[u8], value: Option<Bytes>) {
+        self.changes.insert((table, key.to_vec()), value);
+    }
+
     /// Returns the accumulated changes, one per row.
     pub(crate) fn finish(self) -> Vec<Change> {
         let change = |((table, key), value): ((Table, Vec<u8>), _)| Change { table, key: Key::new(&key), value };

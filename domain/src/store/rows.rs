@@ -281,9 +281,14 @@ tables! {
     HookDelivery = 165,
     /// selector, index or seq -> a marker: the entries of a kind, room, user or file. One more row tracks the build.
     EntryIndex = 166,
+    /// kind, room, last seq or index -> the location, key and hash of a range of archived rows.
+    Page = 170,
+    /// hash of a name -> an object in the backup store that holds pages.
+    Object = 171,
 }
 
-/// A read-only view of the committed rows.
+/// A read-only view of the committed rows. If a shard can have archived rows, `get` and `scan` must fail when they reach
+/// one that is not available; see [`Merged`](crate::archive::Merged).
 pub trait Rows {
     /// A read failure, from which the caller cannot recover.
     type Error: std::error::Error + Send + Sync + 'static;
@@ -299,6 +304,23 @@ pub trait Rows {
         reverse: bool,
         visit: &mut dyn FnMut(&[u8], &[u8]) -> bool,
     ) -> Result<(), Self::Error>;
+
+    /// Like [`Rows::get`], but treats archived rows as absent.
+    fn get_local(&self, table: Table, key: &[u8]) -> Result<Option<Bytes>, Self::Error> {
+        self.get(table, key)
+    }
+
+    /// Like [`Rows::scan`], but skips archived rows.
+    fn scan_local(
+        &self,
+        table: Table,
+        from: &[u8],
+        to: &[u8],
+        reverse: bool,
+        visit: &mut dyn FnMut(&[u8], &[u8]) -> bool,
+    ) -> Result<(), Self::Error> {
+        self.scan(table, from, to, reverse, visit)
+    }
 }
 
 /// A row's key. It is stored inline, because keys are short and every changed row needs one.
@@ -353,7 +375,7 @@ pub struct Change {
     pub value: Option<Bytes>,
 }
 
-/// Rows in memory, for tests and models.
+/// Rows in memory, for tests and models. Read them through [`Merged`](crate::archive::Merged) if any are archived.
 #[derive(Clone, Default, PartialEq, Eq, Debug)]
 pub struct MemRows {
     rows: BTreeMap<(Table, Vec<u8>), Bytes>,

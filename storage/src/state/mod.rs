@@ -1,5 +1,6 @@
 //! The state of the shards: tables of byte keys and values.
 
+pub(crate) mod archived;
 pub(crate) mod directory;
 pub(crate) mod former_replica;
 pub(crate) mod pending_erasures;
@@ -11,6 +12,7 @@ mod verify;
 use std::sync::Arc;
 
 use bytes::Bytes;
+use hansard_domain::archive::{PageId, PageSource};
 use hansard_domain::bug::{self, Bug};
 use hansard_domain::read::retention;
 use hansard_domain::{Change, Key, Rows, ShardId, Table};
@@ -21,6 +23,7 @@ use crate::error::StoreError;
 use crate::log::Front;
 use crate::mark::{AppliedMark, LogPosition};
 use crate::stats::Stats;
+use archived::{Source, merged};
 use directory::{Keyspace, PREFIX, row_key};
 use tables::{CurrentGeneration, ShardTables, Tables};
 
@@ -32,6 +35,7 @@ pub struct ShardRows {
     pub(crate) front: Arc<Front>,
     /// Whether a failed read is only counted, instead of being fatal.
     pub(crate) is_reader: bool,
+    pub(crate) source: Source,
 }
 
 impl ShardRows {
@@ -41,6 +45,12 @@ impl ShardRows {
     #[must_use]
     pub fn for_reader(self) -> Self {
         Self { is_reader: true, ..self }
+    }
+
+    /// Returns a handle that reads archived rows from `source`. Without one, they fail with [`StoreError::NeedsPage`].
+    #[must_use]
+    pub fn with_pages(self, source: Arc<dyn PageSource>) -> Self {
+        Self { source: Some(source), ..self }
     }
 
     /// Writes the changes and the applied mark in one atomic batch. They are readable on return and durable after a
@@ -110,7 +120,10 @@ impl ShardRows {
     /// # Errors
     /// Fails if the engine fails or the shard was removed.
     pub fn view(&self) -> Result<RowsView, StoreError> {
-        RowsView::new(Arc::clone(&self.tables), self.shard.id, self.is_reader)
+        Ok(RowsView {
+            source: self.source.clone(),
+            ..RowsView::new(Arc::clone(&self.tables), self.shard.id, self.is_reader)?
+        })
     }
 }
 
@@ -169,12 +182,19 @@ impl ShardRows {
         let is_empty = current.users.rules_out((self.tables.engine.as_ref(), current.row.keyspace), table, keys);
         is_empty.map_err(|error| self.tables.read_failed(error, true))
     }
-}
 
-impl Rows for ShardRows {
-    type Error = StoreError;
+    /// Reads a row as it is now. The caller reports a failure.
+    fn get_live(&self, current: &CurrentGeneration, table: Table, key: &[u8]) -> Result<Option<Bytes>, EngineError> {
+        let (keyspace, engine) = (current.row.keyspace, self.tables.engine.as_ref());
+        let stored_key = row_key(keyspace, table as u8, key);
+        let read = || engine.get(&stored_key).inspect(|row| self.tables.count_read(key, row.as_deref()));
+        // Applying entries has its own cache, and would only displace the rows of readers.
+        let row = if self.is_reader { self.tables.rows.get(&stored_key, read) } else { read() };
+        decrypt_value(self.tables.encryptor.as_deref(), engine, keyspace, (table as u8, key), row?)
+    }
 
-    fn get(&self, table: Table, key: &[u8]) -> Result<Option<Bytes>, StoreError> {
+    /// Reads a row, from its page if it is archived and `merges` is set.
+    fn get_row(&self, table: Table, key: &[u8], merges: bool) -> Result<Option<Bytes>, StoreError> {
         let current = self.shard.current();
         if current.removed {
             return Err(StoreError::ShardGone);
@@ -182,23 +202,23 @@ impl Rows for ShardRows {
         if self.is_ruled_out(&current, table, (key, None))? {
             return Ok(None);
         }
-        let (keyspace, engine) = (current.row.keyspace, self.tables.engine.as_ref());
-        let stored_key = row_key(keyspace, table as u8, key);
-        let read = || engine.get(&stored_key).inspect(|row| self.tables.count_read(key, row.as_deref()));
-        // Applying entries has its own cache, and would only displace the rows of readers.
-        let row = if self.is_reader { self.tables.rows.get(&stored_key, read) } else { read() };
-        let row = row
-            .and_then(|row| decrypt_value(self.tables.encryptor.as_deref(), engine, keyspace, (table as u8, key), row));
+        let row = self.get_live(&current, table, key);
+        // The row, or the salts that decrypt it, may have been archived at any moment until now.
+        if !matches!(row, Ok(Some(_))) && table.is_archivable() && self.has_pages(&current)? {
+            let view = self.view_of(&current);
+            drop(current);
+            return if merges { view.get(table, key) } else { view.get_local(table, key) };
+        }
         row.map_err(|error| self.tables.read_failed(error, self.is_reader))
     }
 
-    fn scan(
+    /// Scans rows, including the archived ones if `merges` is set.
+    fn scan_rows(
         &self,
         table: Table,
-        from: &[u8],
-        to: &[u8],
-        reverse: bool,
-        visit: &mut dyn FnMut(&[u8], &[u8]) -> bool,
+        (from, to, reverse): (&[u8], &[u8], bool),
+        merges: bool,
+        visit: &mut Visit<'_>,
     ) -> Result<(), StoreError> {
         if table == Table::ContentKey {
             // The table of salts is internal to encryption. Readers get decrypted content instead.
@@ -212,11 +232,69 @@ impl Rows for ShardRows {
         if self.is_ruled_out(&current, table, (from, Some(to)))? {
             return Ok(());
         }
+        if table == Table::Page && !self.has_pages(&current)? {
+            return Ok(());
+        }
         Stats::add(&self.tables.stats().state_scans, 1);
+        if table.is_archivable() && self.has_pages(&current)? {
+            // Rows and pages must be read at the same moment, and no lock may be held while a page is fetched.
+            let view = self.view_of(&current);
+            drop(current);
+            let scan = if merges { RowsView::scan } else { RowsView::scan_local };
+            return scan(&view, table, from, to, reverse, visit);
+        }
         let (from, to) = range(keyspace, table, from, to);
         let scanned =
             scan(&self.tables, engine, keyspace, (&from, &to, reverse), &mut |key, value| visit(&key[PREFIX..], value));
+        if table.is_archivable() && self.has_pages(&current)? {
+            // The shard's first page was archived during the scan, which may have missed its rows.
+            return Err(StoreError::NeedsPage(PageId::NONE));
+        }
         check_scan(&self.tables, scanned, self.is_reader)
+    }
+
+    fn has_pages(&self, current: &CurrentGeneration) -> Result<bool, StoreError> {
+        let has_pages = current.pages.is_set(self.tables.engine.as_ref(), current.row.keyspace);
+        has_pages.map_err(|error| self.tables.read_failed(error, self.is_reader))
+    }
+
+    fn view_of(&self, current: &CurrentGeneration) -> RowsView {
+        let view = RowsView::of_keyspace(&self.tables, current.row.keyspace);
+        RowsView { is_reader: self.is_reader, source: self.source.clone(), ..view }
+    }
+}
+
+impl Rows for ShardRows {
+    type Error = StoreError;
+
+    fn get(&self, table: Table, key: &[u8]) -> Result<Option<Bytes>, StoreError> {
+        self.get_row(table, key, true)
+    }
+
+    fn scan(
+        &self,
+        table: Table,
+        from: &[u8],
+        to: &[u8],
+        reverse: bool,
+        visit: &mut Visit<'_>,
+    ) -> Result<(), StoreError> {
+        self.scan_rows(table, (from, to, reverse), true, visit)
+    }
+
+    fn get_local(&self, table: Table, key: &[u8]) -> Result<Option<Bytes>, StoreError> {
+        self.get_row(table, key, false)
+    }
+
+    fn scan_local(
+        &self,
+        table: Table,
+        from: &[u8],
+        to: &[u8],
+        reverse: bool,
+        visit: &mut Visit<'_>,
+    ) -> Result<(), StoreError> {
+        self.scan_rows(table, (from, to, reverse), false, visit)
     }
 }
 
@@ -228,6 +306,7 @@ pub struct RowsView {
     keyspace: Keyspace,
     mark: Option<AppliedMark>,
     is_reader: bool,
+    source: Source,
 }
 
 impl RowsView {
@@ -238,12 +317,25 @@ impl RowsView {
         if listed.row.removed {
             return Err(StoreError::ShardGone);
         }
-        Ok(Self { tables, view, keyspace: listed.row.keyspace, mark: listed.mark, is_reader })
+        Ok(Self { tables, view, keyspace: listed.row.keyspace, mark: listed.mark, is_reader, source: None })
     }
 
     /// Returns a view of the current rows in any keyspace.
     pub(crate) fn of_keyspace(tables: &Arc<Tables>, keyspace: Keyspace) -> Self {
-        Self { tables: Arc::clone(tables), view: tables.engine.view(), keyspace, mark: None, is_reader: false }
+        Self {
+            tables: Arc::clone(tables),
+            view: tables.engine.view(),
+            keyspace,
+            mark: None,
+            is_reader: false,
+            source: None,
+        }
+    }
+
+    /// Like [`ShardRows::with_pages`].
+    #[must_use]
+    pub fn with_pages(self, source: Arc<dyn PageSource>) -> Self {
+        Self { source: Some(source), ..self }
     }
 
     /// Returns the last log entry that was applied when the view was created.
@@ -273,6 +365,21 @@ impl Rows for RowsView {
     type Error = StoreError;
 
     fn get(&self, table: Table, key: &[u8]) -> Result<Option<Bytes>, StoreError> {
+        Ok(merged(self, &self.source).get(table, key)?)
+    }
+
+    fn scan(
+        &self,
+        table: Table,
+        from: &[u8],
+        to: &[u8],
+        reverse: bool,
+        visit: &mut Visit<'_>,
+    ) -> Result<(), StoreError> {
+        Ok(merged(self, &self.source).scan(table, from, to, reverse, visit)?)
+    }
+
+    fn get_local(&self, table: Table, key: &[u8]) -> Result<Option<Bytes>, StoreError> {
         let (keyspace, view) = (self.keyspace, self.view.as_ref());
         let row =
             view.get(&row_key(keyspace, table as u8, key)).inspect(|row| self.tables.count_read(key, row.as_deref()));
@@ -281,7 +388,7 @@ impl Rows for RowsView {
         row.map_err(|error| self.tables.read_failed(error, self.is_reader))
     }
 
-    fn scan(
+    fn scan_local(
         &self,
         table: Table,
         from: &[u8],

@@ -139,6 +139,7 @@ impl Tables {
         erased: &[(Table, Key)],
     ) -> Result<(), StoreError> {
         let (mut ranges, mut has_blobs) = (Vec::with_capacity(erased.len()), false);
+        let has_recalled = erased.iter().any(|(table, _)| *table == Table::Page);
         for (table, row) in erased {
             let key = directory::row_key(keyspace, *table as u8, row);
             let before = self.engine.get(&key).map_err(|e| self.failed(e))?.unwrap_or_default();
@@ -149,6 +150,8 @@ impl Tables {
             // An old encrypted block is unreadable once its salts are scrubbed, unless it was once unencrypted.
             let is_encrypted = *table == Table::Event && is_encrypted_block(&before);
             has_blobs |= before.len() >= MIN_BLOB_BYTES && !is_encrypted;
+            // A row that this batch recalls is absent, but its version from before it was archived may be a blob.
+            has_blobs |= has_recalled && table.is_archivable() && before.is_empty();
             if !is_encrypted || self.has_plaintext() {
                 ranges.push((key.clone(), key));
             }

@@ -9,6 +9,7 @@ use bytes::Bytes;
 use hansard_domain::{Change, Key, ShardId, Table};
 use hansard_failpoint::{self as failpoint, Point};
 
+use super::archived::PageFlag;
 use super::directory::{self, Keyspace, ListedShard, ShardRow};
 use super::former_replica::FormerReplica;
 use super::pending_erasures::PendingErasures;
@@ -30,6 +31,7 @@ pub(crate) struct CurrentGeneration {
     pub(crate) row: ShardRow,
     pub(crate) removed: bool,
     pub(super) users: UserFilter,
+    pub(super) pages: PageFlag,
 }
 
 pub(crate) struct ShardTables {
@@ -152,7 +154,12 @@ impl Tables {
     /// Registers a shard from the directory. Its applied mark counts as durable.
     pub(crate) fn adopt(&self, id: ShardId, listed: ListedShard) {
         let durable = listed.mark.as_ref().map(AppliedMark::position);
-        let current = CurrentGeneration { row: listed.row, removed: false, users: UserFilter::default() };
+        let current = CurrentGeneration {
+            row: listed.row,
+            removed: false,
+            users: UserFilter::default(),
+            pages: PageFlag::default(),
+        };
         let tables = ShardTables {
             id,
             current: RwLock::new(current),
@@ -242,11 +249,14 @@ impl Tables {
                 return Err(StoreError::ShardGone);
             }
             current.users.add(&changes);
+            current.pages.add(&changes);
             current.row.keyspace
         };
         let before = shard.applied().map(|m| m.index);
         assert!(before <= Some(mark.index), "applied goes back from {before:?} to {}", mark.index);
+        let salts = self.salts_of_deleted(keyspace, &changes)?;
         let mut ops = ops(keyspace, self.encrypt_changes(changes));
+        ops.extend(salts);
         let row = directory::mark_row(&mark, front.synced().min(mark.index));
         ops.push(WriteOp::Put(directory::mark_key(shard.id).into(), row.into()));
         if shard.has_former.load(Ordering::Relaxed) && front.synced() > 0 && front.former_log_end().is_none() {
@@ -341,6 +351,7 @@ impl Tables {
             let old = current.row.keyspace;
             current.row = row;
             current.users = UserFilter::default();
+            current.pages = PageFlag::default();
             // Set the mark under the lock, so that no reader sees the new rows with the old mark.
             shard.set_applied(mark);
             old
