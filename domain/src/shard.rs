@@ -150,7 +150,7 @@ impl Shard {
             for commands in batch.commands.chunk_by(|one, next| !changes_archive(one) && !changes_archive(next)) {
                 if changes_archive(&commands[0]) {
                     all.outcomes.push(archive::apply(&mut overlay, &self.warm.head, &commands[0], &mut all.erased)?);
-                    self.warm.has_pages = true;
+                    self.warm.has_pages = !pages(&overlay, None, 1)?.is_empty();
                 } else {
                     let applied = self.apply_together(overlay.as_dyn(), &[Part { first, commands, ..*batch }])?;
                     overlay.add(applied.changes);

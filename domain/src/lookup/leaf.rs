@@ -38,17 +38,22 @@ pub fn leaf<R: Rows>(rows: &R, shard: ShardId, index: u64) -> Result<Option<Leaf
 
 /// The entry with exactly this time among the first `size` entries. Times increase strictly within an audit log.
 pub(crate) fn at_time<R: Rows>(rows: &R, shard: ShardId, size: u64, time_us: i64) -> Result<Option<Leaf>, R::Error> {
+    let index = first_since(rows, shard, size, time_us)?;
+    Ok(leaf(rows, shard, index)?.filter(|found| index < size && found.header.time_us == time_us))
+}
+
+/// Returns the index of the first entry from `since_us` onwards among the first `size` entries, or `size`. The search
+/// begins at the end, so that it reaches archived entries only for an old time.
+pub(crate) fn first_since<R: Rows>(rows: &R, shard: ShardId, size: u64, since_us: i64) -> Result<u64, R::Error> {
     let (mut low, mut high) = (0, size);
     while low < high {
-        let middle = low + (high - low) / 2;
-        let Some(found) = leaf(rows, shard, middle)? else { return Ok(None) };
-        match found.header.time_us.cmp(&time_us) {
-            std::cmp::Ordering::Equal => return Ok(Some(found)),
-            std::cmp::Ordering::Less => low = middle + 1,
-            std::cmp::Ordering::Greater => high = middle,
+        let middle = (low + (high - low) / 2).max(high.saturating_sub((size - high).max(1)));
+        match leaf(rows, shard, middle)? {
+            Some(leaf) if leaf.header.time_us >= since_us => high = middle,
+            _ => low = middle + 1,
         }
     }
-    Ok(None)
+    Ok(low)
 }
 
 pub(crate) fn recorded<R: Rows>(rows: &R, index: u64) -> Result<Option<Recorded>, R::Error> {

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use super::record::{RecordEntry, load, locations, record, record_size};
-use super::{entry_index, events, leaf};
+use super::{entry_index, events, leaf, pages};
 use crate::audit_log::event::EventRow;
 use crate::audit_log::record_block::Recorded;
 use crate::audit_log::selector::Selector;
@@ -143,6 +143,11 @@ impl<R: Rows> Page<'_, R> {
             visited.map(|()| found)
         };
         let Some(head) = nearest(1, true)? else { return Ok(None) };
-        partition_point(1, head, |seq| Ok(nearest(seq, false)?.is_none())).map(Some)
+        // If an entry after the room's last page is still too early, no page has to be searched.
+        let low = match pages::before(self.rows, room, head)?.map(|page| page.id.last + 1) {
+            Some(local) if nearest(local, false)?.is_none() => local,
+            _ => 1,
+        };
+        partition_point(low, head, |seq| Ok(nearest(seq, false)?.is_none())).map(Some)
     }
 }

@@ -25,8 +25,8 @@ use crate::store::rows::{Rows, Table, expect_intact};
 const FULL_BYTES: usize = 64 * 1_024;
 /// A page is also closed at this number of blocks, which leaves room for the other rows of its messages.
 const FULL_BLOCKS: usize = 1_000;
-/// A step ends after it has read this many bytes, which takes some milliseconds.
-const STEP_BYTES: usize = 1 << 20;
+/// A step ends after it has read this many bytes, which takes some milliseconds. Each archived block is read twice.
+const STEP_BYTES: usize = 2 << 20;
 /// Each seek counts as this many bytes of a step.
 const SEEK_BYTES: usize = 1_024;
 
@@ -164,7 +164,10 @@ impl<R: Rows> Planner<'_, R> {
             return Ok(());
         }
         match PageRows::collect(self.rows, PageId { kind, last }, first)? {
-            Some(page) => self.pages.push(page),
+            Some(page) => {
+                self.read_bytes += page.bytes().len();
+                self.pages.push(page);
+            }
             None if run.len() > 1 => {
                 let (lower, upper) = run.split_at(run.len() / 2);
                 self.add_run(kind, lower)?;

@@ -8,7 +8,7 @@ use super::last_us;
 use crate::base::ids::{PersonId, RoomId, ShardId};
 use crate::crypto::envelope::Body;
 use crate::limits::MAX_PAGE_BYTES;
-use crate::lookup::leaf::leaf;
+use crate::lookup::leaf::first_since;
 use crate::lookup::record::{record, record_size};
 use crate::model::room::Visibility;
 use crate::store::rows::Rows;
@@ -97,7 +97,7 @@ fn count<R: Rows, K: Eq + Hash>(
     let size = record_size(rows)?;
     let first = match last_us(rows)? < since_us {
         true => size,
-        false => first_since(rows, shard, since_us, size)?,
+        false => first_since(rows, shard, size, since_us)?,
     };
     let (all, is_estimate) = (size - first, size - first > MAX_SAMPLED_ENTRIES);
     let stride = all / (MAX_SAMPLED_ENTRIES / SAMPLE_LEN);
@@ -121,19 +121,6 @@ fn count<R: Rows, K: Eq + Hash>(
         at += if is_estimate { stride } else { read.max(1) };
     }
     Ok((counts.into_iter().map(|(key, written)| (key, written.scaled(all, seen))).collect(), is_estimate))
-}
-
-/// Returns the index of the first entry at or after `since_us`, by binary search: times increase with the index.
-fn first_since<R: Rows>(rows: &R, shard: ShardId, since_us: i64, size: u64) -> Result<u64, R::Error> {
-    let (mut older, mut newer) = (0, size);
-    while older < newer {
-        let middle = older + (newer - older) / 2;
-        match leaf(rows, shard, middle)? {
-            Some(leaf) if leaf.header.time_us >= since_us => newer = middle,
-            _ => older = middle + 1,
-        }
-    }
-    Ok(older)
 }
 
 #[cfg(test)]

@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 
+use crate::audit_log::event::EventRow;
 use crate::base::ids::{PersonId, RoomId};
 use crate::base::kind::Kind;
 use crate::base::refusal::Refusal;
@@ -110,8 +111,8 @@ const MAX_SEARCHED_ENTRIES: usize = 100_000;
 pub fn was_any_present<R: Rows>(rows: &R, id: RoomId, users: &BTreeMap<PersonId, i64>) -> Result<bool, R::Error> {
     for (user, until_us) in users {
         let Some(member) = super::member(rows, id, *user)? else { continue };
-        let joined = events::event(rows, id, member.since)?;
-        if !member.was_admitted() || joined.is_none_or(|row| row.time_us < *until_us || row.is_imported()) {
+        let is_early = |joined: EventRow| joined.time_us < *until_us || joined.is_imported();
+        if !member.was_admitted() || events::event(rows, id, member.since)?.is_none_or(is_early) {
             return Ok(true);
         }
     }

@@ -84,7 +84,7 @@ pub(crate) struct WarmState {
     pub(crate) policy: u64,
     /// Whether commands maintain the time index, which may still be incomplete.
     pub(crate) has_time_index: bool,
-    /// Whether some rows may be archived. If not, reads need not check for pages.
+    /// Whether some rows are archived. If not, reads need not check for pages.
     pub(crate) has_pages: bool,
     leaves: Leaves,
     rooms: Cache<RoomId, CachedRoom>,
