@@ -53,7 +53,8 @@ pub const LEVELS: &[Level] = &[
              declared lost; backups of reachable shards; restores that keep offices and homes; \
                   offboarding; second factors; former groups and zones in information barriers; holds on \
                   groups; recorded webhook URLs and link fetches; authors of imported topics; sponsored guests; e-mailed \
-                  invitations; rooms that follow groups; comments in policies; repair and withdrawal of imports",
+                  invitations; rooms that follow groups; comments in policies; repair and withdrawal of imports; \
+                  archived history",
     },
     // The next level goes here. Its features either say `since 6` in their table, or check the current level.
 ];

@@ -336,6 +336,14 @@ fn action_is_refused_below_its_feature_level() {
 }
 
 #[test]
+fn no_user_or_operator_can_change_the_archive() {
+    for operator in [false, true] {
+        let facts = Facts { level: NEWEST, operator, ..Facts::default() };
+        assert_eq!(decide(ACTOR, &Action::ChangeArchive {}, &Content::default(), &facts), Err(Refusal::NotAllowed));
+    }
+}
+
+#[test]
 fn import_permit_is_given_only_for_import_actions_with_a_claim() {
     for (name, action, content, _) in import_actions() {
         let rule =

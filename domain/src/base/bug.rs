@@ -160,6 +160,18 @@ bugs! {
     ObserverIgnoresConfinement = "observer-ignores-confinement";
     /// A forced failover ends a shard's confinement, so the successor's new voters may be at any site.
     SuccessorOutsideSites = "successor-outside-sites";
+    /// A scan skips an archived page that is unavailable.
+    MissingPageIsEmpty = "missing-page-is-empty";
+    /// Archiving a page leaves its reactions on the node.
+    SideRowLeftBehind = "side-row-left-behind";
+    /// A page is archived although its rows have changed since the upload.
+    ArchiveIgnoresEdit = "archive-ignores-edit";
+    /// A repeated recall writes its rows although the page has been changed and archived again.
+    RecallAppliedTwice = "recall-applied-twice";
+    /// The key of a skipped page is not scrubbed from the Raft log.
+    SkippedKeyStaysInLog = "skipped-key-stays-in-log";
+    /// An object is retired although a kept backup names one of its pages.
+    CollectIgnoresBackup = "collect-ignores-backup";
 }
 
 #[cfg(not(feature = "seeded-bugs"))]

@@ -7,6 +7,7 @@ use crate::audit_log::event::EventRow;
 use crate::audit_log::event_block::decode_events;
 use crate::audit_log::head::Head;
 use crate::audit_log::record_block::decode_record;
+use crate::base::bug::{self, Bug};
 use crate::base::ids::RoomId;
 use crate::base::refusal::Refusal;
 use crate::dedup::forget;
@@ -92,7 +93,7 @@ impl Archive<'_, '_> {
             };
             if is_live {
                 live += 1;
-            } else {
+            } else if !bug::is(Bug::SkippedKeyStaysInLog) {
                 // The Raft log has the key of a copy that no erasure will reach.
                 self.erased.push((Table::Page, Key::new(&page.id.encode())));
             }
@@ -118,7 +119,7 @@ impl Archive<'_, '_> {
             return Ok(false);
         };
         *read = (read.0 + rows.row_count(), read.1 + rows.bytes().len());
-        if !is_within_limits(*read) || rows.hash() != hash {
+        if !is_within_limits(*read) || (rows.hash() != hash && !bug::is(Bug::ArchiveIgnoresEdit)) {
             return Ok(false);
         }
         let entries = entries_of(&rows);
@@ -140,7 +141,9 @@ impl Archive<'_, '_> {
             messages,
         };
         for (table, key, _) in rows.rows() {
-            self.rows.put(*table, key, None);
+            if *table != Table::Reaction || !bug::is(Bug::SideRowLeftBehind) {
+                self.rows.put(*table, key, None);
+            }
         }
         self.rows.put(Table::Page, &id.encode(), Some(page.encode().into()));
         object.live_pages += 1;
@@ -180,7 +183,8 @@ impl Archive<'_, '_> {
     }
 
     fn recall(&mut self, rows: &PageRows) -> Result<bool, ReadFailed> {
-        let found = pages::locate(self.rows, rows.id())?.filter(|(page, _)| page.hash == rows.hash());
+        let found = pages::locate(self.rows, rows.id())?
+            .filter(|(page, _)| page.hash == rows.hash() || bug::is(Bug::RecallAppliedTwice));
         let Some((page, mut object)) = found else { return Ok(false) };
         for (table, key, value) in rows.rows() {
             self.rows.put(*table, key, Some(value.clone()));
@@ -197,6 +201,7 @@ impl Archive<'_, '_> {
 
     fn retire(&mut self, id: ObjectId, unused_before_us: i64) -> Result<bool, ReadFailed> {
         let Some(mut object) = pages::object(self.rows, id)? else { return Ok(false) };
+        let unused_before_us = if bug::is(Bug::CollectIgnoresBackup) { i64::MAX } else { unused_before_us };
         let before_us = unused_before_us.min(self.now_us.saturating_sub(MIN_UNUSED_US));
         if !object.is_retired && object.live_pages == 0 && object.unused_since_us < before_us {
             object.is_retired = true;

@@ -1,5 +1,6 @@
 //! Properties that hold for every sequence of commands.
 
+mod archive;
 mod branches;
 mod codecs;
 pub(crate) mod counted_rows;

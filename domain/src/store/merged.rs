@@ -4,6 +4,7 @@ use std::cell::Cell;
 
 use bytes::Bytes;
 
+use crate::base::bug::{self, Bug};
 use crate::store::dyn_rows::{DynRows, ReadFailed, Readable, Visit};
 use crate::store::keys;
 use crate::store::page_rows::{PageRows, PageSource};
@@ -120,7 +121,10 @@ impl<R: Rows> Rows for Merged<'_, R> {
             if !wants_more {
                 break;
             }
-            let fetched = self.fetched(&page)?;
+            let fetched = match self.fetched(&page) {
+                Err(_) if bug::is(Bug::MissingPageIsEmpty) => break,
+                fetched => fetched?,
+            };
             let mut rows = fetched.range(table, &from, &to).iter();
             while let Some((_, key, value)) = if reverse { rows.next_back() } else { rows.next() } {
                 if !visit(key, value) {

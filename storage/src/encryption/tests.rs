@@ -1,6 +1,8 @@
 //! Tests the guarantees of encryption at rest on RocksDB and real files, against an attacker who has the disk and
 //! possibly the keys.
 
+mod archive;
+
 use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
 

@@ -19,8 +19,9 @@ use crate::{child_output::violations, growth, offices, world};
 pub(crate) const SEEDS: u64 = 300;
 
 /// The bugs that the simulation may miss, with the tests that detect each. Either another safeguard masks the bug, or
-/// it needs what no run has: files, workers, backups, branches of confined rooms, or a long snapshot transfer.
-const ELSEWHERE: [(Bug, &str); 15] = [
+/// it needs what no run has: files, workers, backups, archived history, branches of confined rooms, or a long snapshot
+/// transfer.
+const ELSEWHERE: [(Bug, &str); 21] = [
     (Bug::DamageTruncatesLog, "storage/tests/damage.rs"),
     (Bug::OwnRowsUnchecked, "storage/tests/snapshot.rs"),
     (Bug::LogPurgedDuringTransfer, "node/src/shard/tests/transfers.rs"),
@@ -36,6 +37,12 @@ const ELSEWHERE: [(Bug, &str); 15] = [
     (Bug::ManifestWithoutNewShard, "workers/backup/src/point.rs"),
     (Bug::ErasureOfOtherPartForgotten, "workers/backup/src/catalog_tests.rs"),
     (Bug::RestoreDropsConfinement, "domain/src/properties/shards.rs"),
+    (Bug::MissingPageIsEmpty, "domain/src/properties/archive.rs"),
+    (Bug::SideRowLeftBehind, "domain/src/properties/archive.rs"),
+    (Bug::ArchiveIgnoresEdit, "domain/src/properties/archive.rs"),
+    (Bug::RecallAppliedTwice, "domain/src/properties/archive.rs"),
+    (Bug::SkippedKeyStaysInLog, "domain/src/properties/archive.rs"),
+    (Bug::CollectIgnoresBackup, "domain/src/properties/archive.rs"),
 ];
 
 /// The bugs that show only under faults that the product detects within documented limits. A seed may exceed those

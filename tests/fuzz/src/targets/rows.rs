@@ -1,6 +1,7 @@
 //! A target for each table whose rows have content. Rows come from disk, and from other nodes' snapshots.
 
 use bytes::Bytes;
+use hansard_domain::archive::{ArchiveChange, PageRows};
 use hansard_domain::fuzzing::{EVENT_KEY_BYTES, dedup_row, row};
 use hansard_domain::limits::SLOTS;
 use hansard_domain::{CodecError, Table};
@@ -15,7 +16,7 @@ macro_rules! target {
     };
 }
 
-pub(super) const TARGETS: [Target; 26] = [
+pub(super) const TARGETS: [Target; 30] = [
     target!("rows/head", Head),
     target!("rows/room", Room),
     target!("rows/member", Member),
@@ -43,6 +44,11 @@ pub(super) const TARGETS: [Target; 26] = [
     target!("rows/act", Act),
     target!("rows/board", Board),
     target!("rows/hook", Hook),
+    Target::new("rows/page", || archived(Table::Page), |input| keyed_row(Table::Page, 25, input)),
+    Target::new("rows/object", || archived(Table::Object), |input| keyed_row(Table::Object, 16, input)),
+    // A row can take as little as ten bytes, and each becomes a key and a value of about a hundred bytes.
+    Target::new("archive/page", || named("page"), page_rows).allowed(16 << 10, 64),
+    Target::new("archive/change", || named("change"), archive_change).allowed(16 << 10, 64),
 ];
 
 /// Returns this table's rows from the golden files.
@@ -80,10 +86,36 @@ fn events() -> Vec<Vec<u8>> {
 }
 
 fn event(input: &[u8]) -> Verdict {
+    keyed_row(Table::Event, EVENT_KEY_BYTES, input)
+}
+
+fn keyed_row(table: Table, key_bytes: usize, input: &[u8]) -> Verdict {
     canonical(input, |bytes| {
-        let (key, value) = bytes.split_at_checked(EVENT_KEY_BYTES).ok_or(CodecError::Truncated("key"))?;
-        let written = row(Table::Event, key, &Bytes::copy_from_slice(value))?;
+        let (key, value) = bytes.split_at_checked(key_bytes).ok_or(CodecError::Truncated("key"))?;
+        let written = row(table, key, &Bytes::copy_from_slice(value))?;
         Ok::<_, CodecError>([key, &written].concat())
+    })
+}
+
+const ARCHIVE: &str = include_str!("../../../../domain/tests/golden/level5_archive.hex");
+
+/// Each input is the key followed by the value.
+fn archived(table: Table) -> Vec<Vec<u8>> {
+    let prefix = format!("{table:?} ");
+    lines(ARCHIVE).filter_map(|(name, value)| Some([decode_hex(name.strip_prefix(&prefix)?), value].concat())).collect()
+}
+
+fn named(wanted: &str) -> Vec<Vec<u8>> {
+    lines(ARCHIVE).filter_map(|(name, value)| (name == wanted).then_some(value)).collect()
+}
+
+fn page_rows(input: &[u8]) -> Verdict {
+    canonical(input, |bytes| PageRows::decode(Bytes::copy_from_slice(bytes)).map(|page| page.bytes().to_vec()))
+}
+
+fn archive_change(input: &[u8]) -> Verdict {
+    canonical(input, |bytes| {
+        ArchiveChange::decode(&Bytes::copy_from_slice(bytes)).map(|change| change.encode().to_vec())
     })
 }
 
