@@ -2,6 +2,7 @@
 //!
 //! [`RocksEngine`] and [`SimEngine`] both pass the same model tests, which include crashes.
 
+mod emptied;
 pub(crate) mod library;
 mod pinned;
 mod reclaim;
@@ -94,6 +95,10 @@ pub trait Engine: View + 'static {
     fn reclaim_space(&self) -> Result<(), EngineError> {
         Ok(())
     }
+
+    /// Notes that rows in a key range were deleted, so that [`reclaim_space`](Self::reclaim_space) compacts it after many
+    /// such deletions.
+    fn note_deletions(&self, _range: (Bytes, Bytes), _count: usize) {}
 
     /// Starts no more compactions, because one that reads a damaged file fails all later writes.
     fn stop_compacting(&self) {}

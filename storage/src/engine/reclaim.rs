@@ -20,6 +20,7 @@ use bytes::Bytes;
 use rocksdb::{BottommostLevelCompaction, CompactOptions, DB, LiveFile};
 
 use super::EngineError;
+use super::emptied::EmptiedRanges;
 use super::rocks::{failed, property};
 use crate::disk::free_bytes;
 use crate::locked;
@@ -52,6 +53,7 @@ struct Range {
 /// Reclaims space on a dedicated thread, one range or piece at a time.
 pub(super) struct Reclaimer {
     work: Arc<Work>,
+    emptied: Mutex<EmptiedRanges>,
     thread: Mutex<Option<JoinHandle<Result<(), EngineError>>>>,
 }
 
@@ -113,7 +115,7 @@ impl Reclaimer {
             last_sample,
             stop: AtomicBool::new(false),
         };
-        Self { work: Arc::new(work), thread: Mutex::default() }
+        Self { work: Arc::new(work), emptied: Mutex::default(), thread: Mutex::default() }
     }
 
     /// Queues a dropped range for compaction. Call it after the deletion has been written.
@@ -123,6 +125,11 @@ impl Reclaimer {
         // If the marker cannot be saved and the node stops early, the space is merely reclaimed later, when
         // neighbouring keys are compacted.
         let _ = self.work.save_marker();
+    }
+
+    /// See [`Engine::note_deletions`](super::Engine::note_deletions).
+    pub(super) fn note_deletions(&self, range: (Bytes, Bytes), count: usize) {
+        locked(&self.emptied).add(range, count, Instant::now());
     }
 
     /// See [`Engine::scrub`](super::Engine::scrub).
@@ -143,6 +150,8 @@ impl Reclaimer {
 
     /// Starts the background thread if work is due and the thread is not already running.
     pub(super) fn start_if_due(&self) -> Result<(), EngineError> {
+        let emptied = locked(&self.emptied).take_due(Instant::now());
+        emptied.into_iter().for_each(|(from, to)| self.dropped(from, to));
         let mut thread = locked(&self.thread);
         if thread.as_ref().is_some_and(|thread| !thread.is_finished()) {
             return Ok(());

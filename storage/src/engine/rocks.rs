@@ -370,6 +370,10 @@ impl Engine for RocksEngine {
         if self.is_damaged.load(Ordering::Relaxed) { Ok(()) } else { self.reclaim.start_if_due() }
     }
 
+    fn note_deletions(&self, range: (Bytes, Bytes), count: usize) {
+        self.reclaim.note_deletions(range, count);
+    }
+
     fn stop_compacting(&self) {
         self.is_damaged.store(true, Ordering::Relaxed);
     }

@@ -1,4 +1,4 @@
-//! What the state needs for archived history: reads that notice pages, and the removal of archived salts (ADR 67).
+//! What the state needs for archived history: reads that notice pages, and the removal of archived rows (ADR 67).
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -32,18 +32,16 @@ pub(crate) struct PageFlag {
 }
 
 impl PageFlag {
-    /// Notes rows that are about to be written.
-    pub(super) fn add(&self, changes: &[Change]) {
-        if changes.iter().any(|change| change.table == Table::Page) {
-            self.is_set.store(true, Ordering::SeqCst);
-        }
+    /// Call this before a page is written.
+    pub(super) fn set(&self) {
+        self.is_set.store(true, Ordering::SeqCst);
     }
 
     pub(super) fn is_set(&self, view: &dyn View, keyspace: Keyspace) -> Result<bool, EngineError> {
         if !self.is_known.load(Ordering::SeqCst) {
             let (from, to) = (row_key(keyspace, Table::Page as u8, &[]), row_key(keyspace, Table::Page as u8 + 1, &[]));
             view.scan(&from, &to, false, &mut |_, _| {
-                self.is_set.store(true, Ordering::SeqCst);
+                self.set();
                 false
             })?;
             self.is_known.store(true, Ordering::SeqCst);
@@ -53,8 +51,14 @@ impl PageFlag {
 }
 
 impl Tables {
-    /// Returns the deletions of the salts that belong to the deleted blocks of entries.
-    pub(super) fn salts_of_deleted(&self, keyspace: Keyspace, changes: &[Change]) -> Result<Vec<WriteOp>, StoreError> {
+    /// Tells the engine about the rows that a commit archives, and returns the deletions of their salts.
+    pub(super) fn prepare_deletions(&self, keyspace: Keyspace, changes: &[Change]) -> Result<Vec<WriteOp>, StoreError> {
+        let archived = changes.iter().filter(|change| change.table.is_archivable() && change.value.is_none()).count();
+        // These tables have nearly all of the archived bytes. `Record` and `Dedup` lie between the first two.
+        for (first, last) in [(Table::Event, Table::Leaves), (Table::ContentKey, Table::ContentKey)] {
+            let range = (row_key(keyspace, first as u8, &[]).into(), row_key(keyspace, last as u8 + 1, &[]).into());
+            self.engine.note_deletions(range, archived);
+        }
         let mut deletions = Vec::new();
         if self.encryptor.is_none() {
             return Ok(deletions);

@@ -243,18 +243,21 @@ impl Tables {
         erased: &[(Table, Key)],
     ) -> Result<(), StoreError> {
         let _guard = locked(&shard.writing);
+        let is_archiving = changes.iter().any(|change| change.table == Table::Page);
         let keyspace = {
             let current = shard.current();
             if current.removed {
                 return Err(StoreError::ShardGone);
             }
             current.users.add(&changes);
-            current.pages.add(&changes);
+            if is_archiving {
+                current.pages.set();
+            }
             current.row.keyspace
         };
         let before = shard.applied().map(|m| m.index);
         assert!(before <= Some(mark.index), "applied goes back from {before:?} to {}", mark.index);
-        let salts = self.salts_of_deleted(keyspace, &changes)?;
+        let salts = if is_archiving { self.prepare_deletions(keyspace, &changes)? } else { Vec::new() };
         let mut ops = ops(keyspace, self.encrypt_changes(changes));
         ops.extend(salts);
         let row = directory::mark_row(&mark, front.synced().min(mark.index));

@@ -175,3 +175,26 @@ fn cluster_key_encrypts_the_keys_of_pages() {
     assert_eq!(archive::locate(&world.shard.rows(), PAGE).unwrap().map(|(page, _)| page.location.key), Some(KEY));
     assert!(!contains_bytes(&files(dir.path()), &KEY.0));
 }
+
+#[test]
+fn archived_rows_free_their_disk_space_without_further_writes() {
+    let dir = tempfile::tempdir().unwrap();
+    let (mut world, _) = World::aged(dir.path(), &[]);
+    for _ in 0..512 {
+        world.run(ANN, Action::SendMessage { room: ROOM }, [Content::text("x".repeat(800)).encode()]);
+    }
+    world.store.flush().unwrap();
+    let bytes = || {
+        files(&dir.path().join("state"))
+            .iter()
+            .filter(|(path, _)| path.extension() == Some("sst".as_ref()))
+            .map(|(_, bytes)| bytes.len())
+            .sum::<usize>()
+    };
+    let (before, until) = (bytes(), Instant::now() + TIMEOUT);
+    archive::plan(&world.shard.rows(), i64::MAX, None).unwrap().pages.iter().for_each(|page| world.archive(page));
+    while bytes() > before / 2 {
+        assert!(Instant::now() < until, "{} of {before} bytes are still in use", bytes());
+        std::thread::sleep(Duration::from_millis(10));
+    }
+}
