@@ -61,8 +61,8 @@ pub struct Applied {
     /// The rows from which content was erased. Their old versions, and the log up to this point, must be removed from
     /// disk within the deadline.
     pub erased: Vec<(Table, Key)>,
-    /// The position in `outcomes` of each [`Refusal::HistoryUnavailable`], and a page that its command needs. The command
-    /// has had no effect, and can be repeated after the page is recalled.
+    /// The position in `outcomes` of each [`Refusal::HistoryUnavailable`], and a page that its command needs. The
+    /// command has had no effect, and can be repeated after the page is recalled.
     pub archived: Vec<(usize, PageId)>,
 }
 

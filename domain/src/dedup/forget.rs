@@ -14,8 +14,8 @@ use crate::store::keys;
 use crate::store::overlay::Overlay;
 use crate::store::rows::{Table, expect_intact};
 
-/// Deletes each of these requests if it added the entry at the given seq. The owner's highest id stays: shards cache it,
-/// and readers find a user's rooms by it.
+/// Deletes each of these requests if it added the entry at the given seq. The owner's highest id stays: shards cache
+/// it, and readers find a user's rooms by it.
 pub(crate) fn requests(
     rows: &mut Overlay<'_>,
     owner: &Owner,

@@ -69,14 +69,14 @@ pub(crate) fn before<R: Rows>(rows: &R, room: RoomId, seq: u64) -> Result<Option
 }
 
 /// Returns the seq after a room's last page that is entirely older than `since_us`, or 1 if there is none.
-pub(crate) fn floor<R: Rows>(rows: &R, room: RoomId, since_us: i64) -> Result<u64, R::Error> {
-    let (key, mut floor) = (|last| PageId { kind: PageKind::Room(room), last }.encode(), None);
+pub(crate) fn start_since<R: Rows>(rows: &R, room: RoomId, since_us: i64) -> Result<u64, R::Error> {
+    let (key, mut start) = (|last| PageId { kind: PageKind::Room(room), last }.encode(), None);
     rows.scan(Table::Page, &key(0), &key(u64::MAX), true, &mut |key, value| {
         let page = expect_intact(Page::decode(key, value), Table::Page);
-        floor = (page.last_us < since_us).then_some(page.id.last + 1);
-        floor.is_none()
+        start = (page.last_us < since_us).then_some(page.id.last + 1);
+        start.is_none()
     })?;
-    Ok(floor.unwrap_or(1))
+    Ok(start.unwrap_or(1))
 }
 
 /// Returns a room's first page in `from..=to` in which everything was written after `until_us`.

@@ -87,16 +87,24 @@ fn archive_formats_match_golden_file() {
 /// A new table must be listed here. It stays local unless pages hold it, so consider how it grows with history.
 #[test]
 fn every_table_is_classified_as_archived_or_local() {
-    let archived = "Event Record Leaves Reaction Thread Reply Mentions Participants";
-    let local_per_entry = "Dedup Reacted Subtree Quarantine AckRequest Acknowledgement LinkPreview HookDelivery \
-        EntryIndex Imported DraftVersion Review ContentKey Page Object";
-    let local_state = "Head Room Member PersonRoom ReadMark PublicRoom Invitation Made Mentioned Pins Cursor Book Keeping \
-        Saved Reminder OfficeState Cut Deferred DeferredHead Branch NewestBranch UnreadMark Replied Timer Scheduled \
-        AckQuota Followed MentionsRead ScheduleToken TimeIndex Hook ScheduledFiles Drafts DraftQuota";
-    let of_meta = "Person Subject Node Shard Slot Moved Revoked Epoch Cluster Account Unique PersonWord Notes Credential \
-        Keyring Group GroupMember PersonGroup Act Board Contact ContactAsk Case Scope Hold Audited GroupWord \
-        PersonContact ContactEnd Stopped Office Rescue RescuedShard Face CustomGroup CustomGroupName Emoji EmojiPicture \
-        Usage PushSender PushSubscriptions PushHistory EverRevoked RescueCount PendingHome Import";
+    let archived = stringify!(
+        Event Record Leaves Reaction Thread Reply Mentions Participants
+    );
+    let local_per_entry = stringify!(
+        Dedup Reacted Subtree Quarantine AckRequest Acknowledgement LinkPreview HookDelivery EntryIndex Imported
+        DraftVersion Review ContentKey Page Object
+    );
+    let local_state = stringify!(
+        Head Room Member PersonRoom ReadMark PublicRoom Invitation Made Mentioned Pins Cursor Book Keeping Saved
+        Reminder OfficeState Cut Deferred DeferredHead Branch NewestBranch UnreadMark Replied Timer Scheduled AckQuota
+        Followed MentionsRead ScheduleToken TimeIndex Hook ScheduledFiles Drafts DraftQuota
+    );
+    let of_meta = stringify!(
+        Person Subject Node Shard Slot Moved Revoked Epoch Cluster Account Unique PersonWord Notes Credential Keyring
+        Group GroupMember PersonGroup Act Board Contact ContactAsk Case Scope Hold Audited GroupWord PersonContact
+        ContactEnd Stopped Office Rescue RescuedShard Face CustomGroup CustomGroupName Emoji EmojiPicture Usage
+        PushSender PushSubscriptions PushHistory EverRevoked RescueCount PendingHome Import
+    );
     let kinds = [PageKind::Room(ROOM), PageKind::Record, PageKind::Leaves];
     for table in Table::ALL {
         let lists = |names: &&str| names.split_whitespace().any(|name| name == format!("{table:?}"));

@@ -71,7 +71,7 @@ pub fn next_room<R: Rows>(rows: &R, person: PersonId, mut after: Option<RoomId>)
 pub fn has_sent_between<R: Rows>(rows: &R, person: PersonId, from_us: i64, until_us: i64) -> Result<bool, R::Error> {
     let (mut after, mut has_sent) = (None, false);
     while !has_sent && let Some(room) = next_room(rows, person, after)? {
-        events::visit(rows, room, (pages::floor(rows, room, from_us)?, u64::MAX), true, &mut |_, row| {
+        events::visit(rows, room, (pages::start_since(rows, room, from_us)?, u64::MAX), true, &mut |_, row| {
             has_sent = row.actor == person && is_sent(&row) && (from_us..=until_us).contains(&row.time_us);
             !has_sent && row.time_us >= from_us
         })?;
@@ -101,7 +101,7 @@ fn next_scope<R: Rows>(rows: &R, person: PersonId, after: Option<RoomId>) -> Res
 
 fn messages<R: Rows>(rows: &R, room: RoomId, person: PersonId, since_us: i64) -> Result<Vec<u64>, R::Error> {
     let (mut seqs, mut left) = (Vec::new(), MAX_VISITED_ENTRIES);
-    events::visit(rows, room, (pages::floor(rows, room, since_us)?, u64::MAX), true, &mut |seq, row| {
+    events::visit(rows, room, (pages::start_since(rows, room, since_us)?, u64::MAX), true, &mut |seq, row| {
         if row.time_us < since_us {
             return false;
         }
@@ -118,7 +118,7 @@ fn messages<R: Rows>(rows: &R, room: RoomId, person: PersonId, since_us: i64) ->
 /// older than `since_us`.
 pub fn is_responding<R: Rows>(rows: &R, room: RoomId, person: PersonId, since_us: i64) -> Result<bool, R::Error> {
     let (mut found, mut left) = (false, MAX_PAGE);
-    events::visit(rows, room, (pages::floor(rows, room, since_us)?, u64::MAX), true, &mut |_, row| {
+    events::visit(rows, room, (pages::start_since(rows, room, since_us)?, u64::MAX), true, &mut |_, row| {
         left -= 1;
         let is_message = row.kind.is_message();
         found = is_sent(&row) && row.actor != person && row.time_us >= since_us;

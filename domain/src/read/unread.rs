@@ -3,7 +3,8 @@
 //! Each entry stores the number of messages in its room so far, so the difference to the head costs two reads. Author
 //! and redaction are stored only in the entries themselves, so a bounded number of them is scanned.
 //!
-//! No archived page is fetched. Like the messages beyond that bound, all archived messages above a mark count as unread.
+//! No archived page is fetched. Like the messages beyond that bound, all archived messages above a mark count as
+//! unread.
 
 use super::mentions;
 use crate::audit_log::event::EventRow;

@@ -1,7 +1,7 @@
 //! The rows of an archived page, before compression and encryption.
 //!
-//! The encoding (version 1) is: version u8, the page's id, its first number varint, and then the rows in ascending order
-//! of table and key. A row is its table u8, its key without the room, and its value as a blob.
+//! The encoding (version 1) is: version u8, the page's id, its first number varint, and then the rows in ascending
+//! order of table and key. A row is its table u8, its key without the room, and its value as a blob.
 
 use std::collections::BTreeMap;
 use std::fmt;

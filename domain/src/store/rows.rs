@@ -287,8 +287,8 @@ tables! {
     Object = 171,
 }
 
-/// A read-only view of the committed rows. If a shard can have archived rows, `get` and `scan` must fail when they reach
-/// one that is not available; see [`Merged`](crate::archive::Merged).
+/// A read-only view of the committed rows. If a shard can have archived rows, `get` and `scan` must fail when they
+/// reach one that is not available; see [`Merged`](crate::archive::Merged).
 pub trait Rows {
     /// A read failure, from which the caller cannot recover.
     type Error: std::error::Error + Send + Sync + 'static;

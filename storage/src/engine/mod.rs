@@ -96,8 +96,8 @@ pub trait Engine: View + 'static {
         Ok(())
     }
 
-    /// Notes that rows in a key range were deleted, so that [`reclaim_space`](Self::reclaim_space) compacts it after many
-    /// such deletions.
+    /// Notes that rows in a key range were deleted, so that [`reclaim_space`](Self::reclaim_space) compacts it after
+    /// many such deletions.
     fn note_deletions(&self, _range: (Bytes, Bytes), _count: usize) {}
 
     /// Starts no more compactions, because one that reads a damaged file fails all later writes.

@@ -357,7 +357,12 @@ proptest! {
 
     // Promise replicas-agree.
     #[test]
-    fn archiving_changes_no_outcome_read_or_root(steps in any_steps(), forgets: bool, public: bool, joined in 1..6usize) {
+    fn archiving_changes_no_outcome_read_or_root(
+        steps in any_steps(),
+        forgets: bool,
+        public: bool,
+        joined in 1..6usize,
+    ) {
         let visibility = if public { Visibility::Public } else { Visibility::Private };
         check(setup(ROOM, visibility), 4, steps, forgets, joined);
     }
@@ -369,7 +374,11 @@ proptest! {
 
     /// These commands reuse request ids, and change the rooms' members and settings.
     #[test]
-    fn archiving_does_not_affect_colliding_requests(commands in any_commands(), steps in any_steps(), joined in 1..6usize) {
+    fn archiving_does_not_affect_colliding_requests(
+        commands in any_commands(),
+        steps in any_steps(),
+        joined in 1..6usize,
+    ) {
         let script = [setup(ROOM, Visibility::Private), setup(some_room(0), Visibility::Public), commands].concat();
         check(script, 8, steps, false, joined);
     }
