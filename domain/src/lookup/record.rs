@@ -14,6 +14,7 @@ use crate::crypto::envelope::{Body, Commitment, Envelope, Salt};
 use crate::crypto::tree::Hash;
 use crate::limits::{MAX_LEAF_BYTES, MAX_META_BYTES, MAX_PAGE, MAX_PAGE_BYTES};
 use crate::lookup::events;
+use crate::lookup::leaf::Leaf;
 use crate::model::cursor::Cursor;
 use crate::store::keys;
 use crate::store::rows::{Rows, Table, expect_intact};
@@ -134,6 +135,20 @@ pub fn record<R: Rows>(
     limit_bytes: usize,
 ) -> Result<Vec<RecordEntry>, R::Error> {
     load(rows, shard, locations(rows, from, limit.clamp(1, MAX_PAGE))?, limit_bytes)
+}
+
+/// Returns up to `limit` consecutive entries from the index `from`, for their hashes. Unlike [`record`], it does not read
+/// the targets of edits, which may be archived.
+pub(crate) fn leaves<R: Rows>(rows: &R, shard: ShardId, from: u64, limit: usize) -> Result<Vec<Leaf>, R::Error> {
+    let mut blocks = Blocks { rows, rooms: HashMap::new() };
+    let leaf = |recorded| match recorded {
+        Recorded::Inline { header, body } => Ok(Leaf { header, body }),
+        Recorded::InRoom { room, seq } => {
+            let row = blocks.event(room, seq)?.expect("a logged entry exists in its room");
+            Ok(Leaf { header: row.header(shard, room, seq), body: row.body })
+        }
+    };
+    locations(rows, from, limit)?.into_iter().map(leaf).collect()
 }
 
 pub(super) fn load<R: Rows>(

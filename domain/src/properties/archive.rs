@@ -377,3 +377,13 @@ fn search_for_recent_entries_needs_no_page() {
     assert_eq!(read::busiest::busiest(&rows, SHARD, since_us, 9).map(|it| it.ranked[0].1.messages), Ok(3));
     assert_eq!(read::selected(&rows, SHARD, &[crate::Selector::Room(ROOM)], from, 1 << 20).map(|it| it.len()), Ok(3));
 }
+
+#[test]
+fn current_root_needs_no_page_after_an_edit_of_an_archived_message() {
+    let mut replica = aged();
+    assert_eq!(replica.run(ANN, EDIT, &Content::text("new")), Ok(8));
+    replica.archive_all();
+    assert!(replica.pages()[0].first == 3);
+    let root = read::root_at(&replica.offline(), SHARD, replica.shard.record_size());
+    assert_eq!(root, Ok(Some(replica.shard.record_root())));
+}

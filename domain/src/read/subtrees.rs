@@ -8,8 +8,8 @@ use crate::audit_log::record::leaf_hashes;
 use crate::audit_log::subtree::{STORED_EVERY, key};
 use crate::base::ids::ShardId;
 use crate::crypto::tree::{Frontier, Hash, level_above};
-use crate::limits::{LEAVES_PER_ROW, MAX_PAGE_BYTES};
-use crate::lookup::record::record;
+use crate::limits::LEAVES_PER_ROW;
+use crate::lookup::record;
 use crate::store::rows::{Rows, Table};
 
 /// Returns the hashes of up to `count` consecutive complete subtrees of 2^`height` leaves each, starting with subtree
@@ -57,7 +57,7 @@ fn leaves<R: Rows>(rows: &R, shard: ShardId, first: u64, count: usize) -> Result
         }
         // The last row is not full, so it is not stored. Recompute its leaves from their entries.
         let in_row = LEAVES_PER_ROW as usize - skip;
-        let entries = record(rows, shard, next, wanted.min(in_row), MAX_PAGE_BYTES)?;
+        let entries = record::leaves(rows, shard, next, wanted.min(in_row))?;
         if entries.is_empty() {
             break;
         }

@@ -1,6 +1,6 @@
 //! A shard that archives and recalls at random behaves like one that never archives.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use proptest::prelude::*;
 use proptest::sample::Index;
@@ -288,8 +288,21 @@ fn reads<R: Rows>(rows: &R) -> Vec<Option<String>> {
     }
     add!(read::record(rows, SHARD, 0, 300, 1 << 20), read::subtrees(rows, SHARD, 0, 0, 300));
     add!(read::root_at(rows, SHARD, head), read::root_at(rows, SHARD, 256 + head));
+    add!(expiring(rows));
     add!(retention::due(rows, ROOM, &[], (0, u64::MAX), i64::MAX / 2, 1, |_, _| 1));
     all
+}
+
+/// Returns all seqs that expire if the entries up to the room's middle one are due.
+fn expiring<R: Rows>(rows: &R) -> Result<BTreeSet<u64>, R::Error> {
+    let middle = events::event(rows, ROOM, read::room_head(rows, ROOM)?.unwrap_or(0) / 2)?;
+    let (now_us, mut seqs, mut next) = (middle.map_or(0, |row| row.time_us) + DAY_US, BTreeSet::new(), Some(0));
+    while let Some(after) = next {
+        let due = retention::due(rows, ROOM, &[], (after, u64::MAX), now_us, DAY_US, |_, _| DAY_US)?;
+        seqs.extend(due.seqs);
+        next = due.next;
+    }
+    Ok(seqs)
 }
 
 /// Returns the results of reads that must work without the store.
