@@ -243,10 +243,8 @@ actions! {
 
     /// Runs one step of adding the shard's existing entries to the entry index.
     BuildEntryIndex {} makes nothing as 361, takes NOTHING, checks INTERNAL, since 5;
-
     /// Archives or recalls old rows. The content is an encoded [`crate::archive::ArchiveChange`].
     ChangeArchive {} makes nothing as 380, takes NOTHING, checks INTERNAL, since 5;
-
     /// Reserves a request id in the user's own request scope.
     Claim {
         /// The purpose for which the id is reserved.

@@ -35,7 +35,7 @@ enum Step {
 }
 
 fn any_steps() -> impl Strategy<Value = Vec<Step>> {
-    let dice = prop::collection::vec((0..30u8, 0..2 * PEOPLE, any::<Index>(), any::<u8>()), 1..5);
+    let dice = prop::collection::vec((0..31u8, 0..2 * PEOPLE, any::<Index>(), any::<u8>()), 1..5);
     let step = prop_oneof![
         16 => (dice, any::<Index>()).prop_map(|(dice, at)| Step::Commands(dice, at)),
         2 => prop_oneof![Just(u32::MAX), any::<u32>()].prop_map(Step::Archive),
@@ -123,6 +123,7 @@ impl Pair {
                 Action::Erase { room, holds: 0, changed },
                 Content { reason: Some("law".into()), ..gone },
             ),
+            29 => (system, Action::WithdrawItems { room }, gone),
             28 => (actor, Action::MarkRepliesRead { room, root: target, seq: u64::MAX }, none),
             _ => match pick % 4 {
                 0 => (actor, Action::Leave { room }, none),
@@ -365,6 +366,34 @@ fn setup(room: RoomId, visibility: Visibility) -> Vec<Command> {
         .collect()
 }
 
+/// Adds the commands of a later import: a late addition or a removal after a member, and deletions after a pin.
+fn with_repairs(import: Vec<Command>) -> Vec<Command> {
+    let mut commands = Vec::new();
+    for (number, command) in import.into_iter().enumerate() {
+        let is_even = number % 2 == 0;
+        let repairs = match command.action {
+            Action::ImportMember { room, role: Some(role) } => vec![
+                (command.actor, Action::ImportRemoval { room }),
+                (someone(number as u8 % PEOPLE), Action::ImportLateMember { room, role, reads_all: is_even }),
+            ],
+            Action::ImportPin { room, item } => (0..PEOPLE)
+                .map(|user| (someone(user), Action::ImportDeletion { room, item, is_moved: is_even }))
+                .collect(),
+            _ => Vec::new(),
+        };
+        commands.push(command.clone());
+        for (actor, action) in repairs {
+            commands.push(Command {
+                actor,
+                action,
+                rule: crate::RuleId::of_import(&action).number(),
+                ..command.clone()
+            });
+        }
+    }
+    commands
+}
+
 proptest! {
     #![proptest_config(quarter_of_cases())]
 
@@ -382,7 +411,7 @@ proptest! {
 
     #[test]
     fn archiving_does_not_affect_imports(import in any_import(true), steps in any_steps(), joined in 1..6usize) {
-        check(import, 2, steps, false, joined);
+        check(with_repairs(import), 2, steps, false, joined);
     }
 
     /// These commands reuse request ids, and change the rooms' members and settings.
