@@ -10,7 +10,7 @@ use hansard_runtime::{
 
 use hansard_storage::{FreshIdentity, Keyring, OpenError, Options, RocksOptions, Store};
 
-use crate::{error::RunError, raft::Tuning};
+use crate::{archive::HistoryStore, error::RunError, raft::Tuning};
 
 /// The default number of shards, so that each of 3 nodes leads 4. That is few enough for commands to share Raft
 /// entries, and enough to use all cores.
@@ -89,6 +89,10 @@ pub struct NodeConfig {
     pub snapshot_chunk_bytes: usize,
     /// The cluster keys for encryption at rest. If `None`, the node stores everything unencrypted.
     pub keys: Option<Arc<Keyring>>,
+    /// The stores of archived history. If `None`, nothing is archived while this node leads, and it cannot read what was.
+    pub history: Option<Arc<dyn HistoryStore>>,
+    /// The size of the cache of archived pages, in bytes.
+    pub history_cache_bytes: usize,
     /// How long erased data may stay on disk.
     pub forget_within: Duration,
     /// The rate at which stored rows are verified. 0 disables the verification.
@@ -181,6 +185,8 @@ impl NodeConfig {
             snapshot_bytes_per_second: Tuning::default().snapshot_bytes_per_second,
             snapshot_chunk_bytes: Tuning::default().snapshot_chunk_bytes,
             keys: None,
+            history: None,
+            history_cache_bytes: 128 << 20,
             forget_within: FORGET_WITHIN,
             verify_bytes_per_second: 4 << 20,
             restart: None,

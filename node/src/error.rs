@@ -127,6 +127,9 @@ pub(crate) enum SourceError {
     /// The shard's replica on this node has stopped.
     #[error("the shard is not on this node")]
     NotHosted,
+    /// The entries are archived, and their page is not cached yet.
+    #[error("the entries are archived")]
+    Archived,
     #[error("{0}")]
     Read(String),
 }

@@ -8,6 +8,7 @@
 #![cfg_attr(test, allow(clippy::disallowed_methods, reason = "a test's tasks end with the test"))]
 
 mod applied;
+mod archive;
 mod backup_barrier;
 mod bots;
 mod branches;
@@ -46,6 +47,7 @@ pub mod rebuild;
 pub mod shard;
 
 pub use applied::AppliedPositions;
+pub use archive::{FetchError, HistoryStore, PageAddress};
 pub use clocks::{Clocks, UntrustedTime, WrongClock};
 pub use config::{DEFAULT_SHARDS, MAX_SHARDS, Memory, NodeConfig, OpenStore, Seams};
 pub use error::RunError;

@@ -345,6 +345,8 @@ fn assemble(
         clocks: clocks.clone(),
         entropy: seams.entropy.clone(),
         sink: fanout.clone(),
+        history: config.history.clone(),
+        history_cache_bytes: config.history_cache_bytes,
         tuning,
     })
     .map_err(|error| RunError::Config(error.to_string()))?;

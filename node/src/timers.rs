@@ -47,9 +47,13 @@ async fn round(node: &Node, shard: ShardHandle) -> ShardId {
     for timer in due_timers(&shard.rows(), node.member.seams.clock.now_us(), MAX_PER_ROUND).unwrap_or_default() {
         rooms.entry(timer.room).or_default().push(timer);
     }
-    let work = stream::iter(rooms.into_values())
-        .map(Ok)
-        .try_for_each_concurrent(ROOM_CONCURRENCY, |timers| fire(node, &shard, timers));
+    let work = stream::iter(rooms.into_values()).map(Ok).try_for_each_concurrent(ROOM_CONCURRENCY, |timers| async {
+        match fire(node, &shard, timers).await {
+            // Only this room waits for the history store.
+            Err(ProposeError::HistoryUnavailable { .. }) => Ok(()),
+            result => result,
+        }
+    });
     if let Err(error) = work.await {
         tracing::debug!(shard = %shard.id(), %error, "failed to run timers; retrying");
     }

@@ -21,6 +21,9 @@ pub const DOMAIN: &str = "hansard";
 /// The default time that a client should wait before a retry. Clients add jitter.
 pub const DEFAULT_RETRY: Duration = Duration::from_millis(100);
 
+/// The retry delay for archived history. A node does not fetch a page again sooner after a failure.
+const HISTORY_RETRY: Duration = Duration::from_secs(1);
+
 /// Builds a status with an `ErrorInfo`.
 pub fn new(code: Code, reason: &str, message: impl Into<String>) -> Status {
     with_metadata(code, reason, message, [])
@@ -49,6 +52,9 @@ pub fn retryable(code: Code, reason: &str, message: impl Into<String>, after: Du
 /// Builds the status for a refusal by a room or by `meta`. Refusals that are not final get a `RetryInfo`.
 pub fn from_refusal(refusal: Refusal) -> Status {
     let status = new(code_of_kind(refusal.kind()), refusal.reason(), refusal.to_string());
+    if refusal == Refusal::HistoryUnavailable {
+        return add_retry(status, HISTORY_RETRY);
+    }
     if refusal.kind() == RefusalKind::Aborted || matches!(refusal, Refusal::RateLimited | Refusal::RoomClosed) {
         return add_retry(status, DEFAULT_RETRY);
     }

@@ -64,6 +64,7 @@ fn for_reason(name: &str) -> Option<&'static str> {
         reason::TOKEN_EXPIRED | reason::TOKEN_REVOKED | reason::TOKEN_INVALID | reason::TOKEN_MISSING => {
             "provide a valid token with --token, HANSARD_TOKEN or HANSARD_TOKEN_FILE"
         }
+        "HISTORY_UNAVAILABLE" => "the nodes cannot read the history stores: try again, or contact an operator",
         reason::STORAGE_FULL => "the cluster's disks are nearly full: contact an operator",
         reason::LEASE_OVER | reason::META_UNHEARD => "an office is isolated: see `hansard cluster status`",
         reason::NO_OFF_SITE_COPY => {

@@ -5,8 +5,12 @@ use std::sync::Arc;
 use futures_util::future::BoxFuture;
 use hansard_domain::{RoomId, ShardId, read};
 use hansard_proto::cluster::v1::Entry;
+use hansard_storage::StoreError;
 
-use crate::{error::SourceError, shard::ShardHost};
+use crate::{
+    error::SourceError,
+    shard::{ReadError, ShardHost},
+};
 
 /// The maximum number of entries in a page: enough to amortise the read, but few enough that rooms take turns.
 const PAGE_ENTRIES: usize = 512;
@@ -46,15 +50,20 @@ impl RoomSource for StoredRooms {
     ) -> BoxFuture<'_, Result<Option<Page>, SourceError>> {
         Box::pin(async move {
             let replica = self.0.replica(shard).ok_or(SourceError::NotHosted)?;
-            let read = replica.read_applied(move |rows| {
-                let Some(head) = read::room_head(rows, room)? else { return Ok(None) };
+            // The link's other subscriptions wait for this read.
+            let rows = replica.rows_without_waiting();
+            let read = replica.read_applied(move |_| {
+                let Some(head) = read::room_head(&rows, room)? else { return Ok(None) };
                 let entries = match after {
-                    Some(after) => read::feed(rows, room, after, PAGE_ENTRIES, PAGE_BYTES)?,
+                    Some(after) => read::feed(&rows, room, after, PAGE_ENTRIES, PAGE_BYTES)?,
                     None => Vec::new(),
                 };
                 Ok(Some((head, entries)))
             });
-            let found = read.await.map_err(|error| SourceError::Read(error.to_string()))?;
+            let found = read.await.map_err(|error| match error {
+                ReadError::Store(StoreError::NeedsPage(_)) => SourceError::Archived,
+                error => SourceError::Read(error.to_string()),
+            })?;
             Ok(found.map(|(head, entries)| Page { head, entries: entries.iter().map(Entry::from).collect() }))
         })
     }

@@ -59,6 +59,8 @@ impl Collector for NodeState {
         let memory = node.member.store.engine_memory();
         let fanout = node.routers.fanout.gauges();
         let transfers = node.member.host.transfers();
+        let pages = node.member.host.pages();
+        let (page_fetches, page_failures) = pages.fetch_counts();
         // A failed read stops the node, and the store reports the error.
         let state_bytes = node.member.store.state_bytes().unwrap_or(0);
         for (name, help, value) in [
@@ -74,6 +76,8 @@ impl Collector for NodeState {
             ("node_log_damaged_reads", "Reads that found a damaged log entry", store.damaged_log_reads),
             ("node_backup_gaps", "Log reads of a backup that no replica could serve", store.backup_gaps),
             ("node_verified_bytes", "Stored bytes verified in the background", store.verified_bytes),
+            ("node_archive_fetches", "Reads of archived pages from the history stores", page_fetches),
+            ("node_archive_fetch_failures", "Archived pages that could not be read", page_failures),
             ("node_state_flushes", "State engine flushes", store.flushes),
             ("node_snapshot_sent_bytes", "Snapshot bytes sent to other nodes", transfers.sent_bytes()),
             ("node_snapshot_taken_bytes", "Snapshot bytes received from other nodes", transfers.received_bytes()),
@@ -115,6 +119,7 @@ impl Collector for NodeState {
             ),
             ("node_block_cache_bytes", "Memory used by the read cache", memory.block_cache as i64),
             ("node_write_buffer_bytes", "Memory used by the write buffers", memory.write_buffers as i64),
+            ("node_archive_cache_bytes", "Memory used by cached archived pages", pages.bytes() as i64),
             ("node_log_cache_bytes", "Memory used by cached log entries", store.tail_cache_bytes as i64),
             ("node_shard_caches_bytes", "Estimated memory used by all shard caches", shards::cache_bytes(&node) as i64),
             ("node_state_bytes", "State size on disk in bytes, excluding the log", state_bytes as i64),

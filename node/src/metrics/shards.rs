@@ -3,6 +3,7 @@
 use std::sync::atomic::Ordering;
 use std::{collections::BTreeMap, fmt};
 
+use hansard_domain::archive;
 use hansard_domain::{ShardId, office, read};
 use prometheus_client::{
     encoding::{DescriptorEncoder, EncodeMetric},
@@ -26,7 +27,7 @@ pub(super) fn led_count(node: &Node) -> usize {
 /// Reads one metric from a replica. Returns `None` if the metric does not apply to the replica.
 type Reading = fn(&Node, &Replica) -> Option<i64>;
 
-const READINGS: [(&str, &str, Reading); 12] = [
+const READINGS: [(&str, &str, Reading); 13] = [
     ("node_shard_term", "The shard's Raft term", |_, replica| Some(replica.leadership().borrow().term as i64)),
     ("node_shard_leads", "Whether this node leads the shard", |_, replica| Some(i64::from(replica.is_leader()))),
     ("node_shard_applied_index", "Index of the last applied entry", |_, replica| {
@@ -70,6 +71,9 @@ const READINGS: [(&str, &str, Reading); 12] = [
     ("node_shard_entry_index_complete", "Whether the entry index covers the whole audit log", |_, replica| {
         (replica.status().record.size > 0)
             .then(|| read::is_entry_index_complete(&replica.rows()).ok().map(i64::from))?
+    }),
+    ("node_shard_has_archive", "Whether some of the shard's history is only in the history stores", |_, replica| {
+        archive::pages(&replica.rows(), None, 1).ok().map(|pages| pages.len() as i64)
     }),
     ("node_shard_time_index_complete", "Whether the time index covers all of the shard's data", |_, replica| {
         // An empty shard has nothing to index, and gets its index after its first write.

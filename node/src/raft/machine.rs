@@ -4,10 +4,11 @@ use std::sync::Arc;
 use std::time::{SystemTime, UNIX_EPOCH};
 
 use bytes::Bytes;
+use hansard_domain::archive::PageId;
 use hansard_domain::bug::{self, Bug};
 use hansard_domain::meta::{Meta, MetaBatch, MetaView};
 use hansard_domain::tree::Frontier;
-use hansard_domain::{Batch, Change, Key, Shard, ShardId, Table};
+use hansard_domain::{Batch, Change, Key, RequestId, Shard, ShardId, Table};
 use hansard_storage::{ShardRows, StoreError};
 use tokio::sync::watch;
 
@@ -31,6 +32,8 @@ pub struct Effects {
     pub outcomes: Vec<Outcomes>,
     /// The rows from which data was erased.
     pub erased: Vec<(Table, Key)>,
+    /// The commands that had no effect because they need an archived page, each with that page.
+    pub archived: Vec<(RequestId, PageId)>,
 }
 
 /// Why a batch was not applied. Either error stops the replica, since skipping an entry would make it diverge.
@@ -86,15 +89,19 @@ impl Machine {
                 let mut applied = shard.apply(rows, &parts.iter().map(Arc::as_ref).collect::<Vec<_>>())?;
                 let outcomes = split(std::mem::take(&mut applied.outcomes), &counts);
                 let outcomes = outcomes.into_iter().map(Outcomes::Room).collect();
-                let hansard_domain::Applied { changes, updates, erased, .. } = applied;
-                Ok(Effects { changes, applied: Applied { batches: parts, updates }, outcomes, erased })
+                let hansard_domain::Applied { changes, updates, erased, archived, .. } = applied;
+                let command = |at| parts.iter().flat_map(|batch| &batch.commands).nth(at);
+                let archived =
+                    archived.into_iter().filter_map(|(at, page)| Some((command(at)?.request, page))).collect();
+                Ok(Effects { changes, applied: Applied { batches: parts, updates }, outcomes, erased, archived })
             }
             Machine::Meta(meta, _) => {
                 let parts = batches.into_iter().map(meta_batch).collect::<Result<Vec<_>, _>>()?;
                 let counts: Vec<usize> = parts.iter().map(|batch| batch.commands.len()).collect();
                 let applied = meta.apply(rows, &parts.iter().map(Arc::as_ref).collect::<Vec<_>>())?;
                 let outcomes = split(applied.outcomes, &counts).into_iter().map(Outcomes::Meta).collect();
-                Ok(Effects { changes: applied.changes, applied: Applied::default(), outcomes, erased: applied.erased })
+                let (changes, erased) = (applied.changes, applied.erased);
+                Ok(Effects { changes, applied: Applied::default(), outcomes, erased, archived: Vec::new() })
             }
         }
     }

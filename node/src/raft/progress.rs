@@ -1,8 +1,12 @@
 //! How far a replica has applied, published by the apply task.
 
+use std::collections::VecDeque;
 use std::sync::atomic::AtomicUsize;
 use std::sync::{Arc, Mutex};
 
+use hansard_domain::RequestId;
+use hansard_domain::archive::PageId;
+use hansard_domain::limits::MAX_BATCH_COMMANDS;
 use hansard_domain::tree::Frontier;
 use tokio::sync::watch;
 
@@ -18,6 +22,8 @@ pub struct Progress {
     /// The baseline for `entry_bytes`: the audit log's size and the row bytes written when this node began to apply.
     baseline: Mutex<(u64, u64)>,
     timings: Arc<Timings>,
+    /// The latest commands that need an archived page, oldest first.
+    needed_pages: Mutex<VecDeque<(RequestId, PageId)>>,
     /// The estimated memory use of the shard's cache.
     pub cache_bytes: AtomicUsize,
 }
@@ -30,8 +36,8 @@ impl Default for Progress {
 
 impl Progress {
     pub fn new(timings: Arc<Timings>) -> Self {
-        let (record, baseline, cache_bytes) = Default::default();
-        Self { applied: watch::Sender::new((0, 0)), record, baseline, timings, cache_bytes }
+        let (record, baseline, needed_pages, cache_bytes) = Default::default();
+        Self { applied: watch::Sender::new((0, 0)), record, baseline, timings, needed_pages, cache_bytes }
     }
 
     pub fn timings(&self) -> &Arc<Timings> {
@@ -49,6 +55,21 @@ impl Progress {
         let size = self.record.lock().expect("lock not poisoned").size();
         let since = size.checked_sub(entries).filter(|since| *since > 0)?;
         Some(written.saturating_sub(before) as f64 / since as f64)
+    }
+
+    pub(super) fn note_needed_pages(&self, needed: &[(RequestId, PageId)]) {
+        if !needed.is_empty() {
+            let mut known = self.needed_pages.lock().expect("lock not poisoned");
+            known.extend(needed);
+            let excess = known.len().saturating_sub(MAX_BATCH_COMMANDS);
+            known.drain(..excess);
+        }
+    }
+
+    /// Returns the archived page that the last attempt of a request needed, unless that was long ago.
+    pub(crate) fn needed_page(&self, request: RequestId) -> Option<PageId> {
+        let known = self.needed_pages.lock().expect("lock not poisoned");
+        known.iter().rev().find(|(id, _)| *id == request).map(|(_, page)| *page)
     }
 
     pub(super) fn advance(&self, term: u64, index: u64, record: &Frontier) {

@@ -181,6 +181,7 @@ impl StateMachine {
         if had_batches {
             self.machine.committed();
         }
+        self.progress.note_needed_pages(&effects.archived);
         self.progress.advance(term, index, self.machine.record());
         self.progress.cache_bytes.store(self.machine.cache_bytes(), Ordering::Relaxed);
         self.progress.timings().applies.observe(started.elapsed());

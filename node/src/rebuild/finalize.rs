@@ -1,9 +1,10 @@
 //! The last steps of a rebuild. Each audit log records the restore, rooms skip the seqs that may already have been
 //! issued, the cluster gets a new id and its first nodes, and the state is moved into place.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::sync::Arc;
 
+use hansard_domain::archive::PageId;
 use hansard_domain::content::seqs_text;
 use hansard_domain::level::NEWEST;
 use hansard_domain::limits::{MAX_BATCH_COMMANDS, MAX_META_COMMANDS};
@@ -14,8 +15,8 @@ use hansard_domain::meta::{MetaAction, MetaBatch, MetaCommand, MetaOutcome, Meta
 use hansard_domain::restored::Statement;
 use hansard_domain::tree::Hash;
 use hansard_domain::{
-    Action, Batch, ClusterId, Command, Content, Cursor, Envelope, HoldId, Outcome, PersonId, RequestId, RoomId, RuleId,
-    Salt, ShardId, Table, read,
+    Action, Batch, ClusterId, Command, Content, Cursor, Envelope, HoldId, Outcome, PersonId, Refusal, RequestId,
+    RoomId, RuleId, Salt, ShardId, Table, read,
 };
 use hansard_runtime::Entropy;
 use hansard_storage::{AppliedMark, ShardRows, ShardStore, StoreError, Vote, put_in_place};
@@ -217,9 +218,13 @@ impl Finalizer<'_> {
     ) -> Result<(), RebuildError> {
         let mut mark = store.rows().applied().ok_or_else(|| RebuildError::log(store.id(), &"the shard has no rows"))?;
         let first = (mark.term + 1, mark.index + 1);
-        for batch in batches {
+        let (mut batches, mut repeats) = (batches.into_iter(), VecDeque::new());
+        while let Some(batch) = repeats.pop_front().or_else(|| batches.next()) {
             mark = self.next_mark(&mark, first);
-            let effects = apply(store, machine, vec![batch], mark.clone())?;
+            let effects = apply(store, machine, vec![batch.clone()], mark.clone())?;
+            if let Decoded::Room(batch) = &batch {
+                repeats.extend(self.recall_and_repeat(store, batch, &effects.archived)?);
+            }
             if let Some(refusal) = effects.outcomes.iter().find_map(&check) {
                 return Err(RebuildError::Wrong(format!("cannot resume shard {}: {refusal}", store.id())));
             }
@@ -227,11 +232,30 @@ impl Finalizer<'_> {
         Ok(())
     }
 
+    /// Returns the batches that recall the pages that commands of `batch` need, and then repeat those commands.
+    fn recall_and_repeat(
+        &self,
+        store: &ShardStore,
+        batch: &Batch,
+        needed: &[(RequestId, PageId)],
+    ) -> Result<Vec<Decoded>, RebuildError> {
+        let is_waiting = |command: &&Command| needed.iter().any(|(request, _)| *request == command.request);
+        let waiting: Vec<Command> = batch.commands.iter().filter(is_waiting).cloned().collect();
+        let Some(model) = waiting.first().cloned() else { return Ok(Vec::new()) };
+        let recalls = self.rebuild.recalls(store, needed.iter().map(|(_, page)| *page).collect())?;
+        let recalls = recalls.into_iter().map(|recall| {
+            let ((request, salt), content) = (self.draw(), Envelope::clear(recall.encode()));
+            let (action, rule) = (Action::ChangeArchive {}, RuleId::ClusterKeepsItself.number());
+            vec![Command { request, salt, content, action, rule, actor: PersonId::SYSTEM, ..model.clone() }]
+        });
+        Ok(recalls.chain([waiting]).map(|commands| Decoded::Room(Arc::new(Batch { commands }))).collect())
+    }
+
     /// `lost` is the shard's name if it is restored by itself.
     fn rooms(&self, store: &ShardStore, own_until_us: Option<i64>, lost: Option<String>) -> Result<(), RebuildError> {
         let mut machine = load(store, self.rebuild.cache_bytes)?;
         let (until_us, statement) = self.statement(&machine, own_until_us);
-        let rows = store.rows();
+        let rows = self.rebuild.rows_with_archive(store);
         let mut actions = vec![(Action::Restore {}, Content { reason: Some(statement), ..Content::default() })];
         let resumed = resume_actions(&rows, self.options.now_us, until_us, self.random)?;
         let is_single = lost.is_some();
@@ -267,8 +291,9 @@ impl Finalizer<'_> {
         });
         self.run(store, &mut machine, batches, |outcomes| match outcomes {
             Outcomes::Room(outcomes) => outcomes.iter().find_map(|outcome| match outcome {
+                // `run` repeats a command that needs an archived page.
+                Outcome::Committed { .. } | Outcome::Refused(Refusal::HistoryUnavailable) => None,
                 Outcome::Refused(refusal) => Some(refusal.to_string()),
-                Outcome::Committed { .. } => None,
             }),
             _ => None,
         })

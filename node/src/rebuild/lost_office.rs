@@ -4,11 +4,13 @@
 use std::sync::Arc;
 use std::time::Duration;
 
+use hansard_domain::archive::{MergeError, Merged};
 use hansard_domain::meta::deferred;
 use hansard_domain::read::replay::{self, LostEntry};
 use hansard_domain::{Kind, PersonId, RoomId, ShardId};
 use hansard_proto::{cluster::v1 as wire, convert::bytes};
 use hansard_runtime::net::{Tls, Transport};
+use hansard_storage::StoreError;
 use tokio::time::{Instant, sleep, timeout};
 use tonic::Code;
 
@@ -81,7 +83,11 @@ impl OfficeRecovery {
                 }
             }
             loop {
-                let (page, next) = replay::lost(&rows, shard, from)?;
+                let (page, next) =
+                    replay::lost(&Merged::without_source(&rows), shard, from).map_err(|error| match error {
+                        MergeError::Store(error) => error,
+                        MergeError::NeedsPage(page) => StoreError::NeedsPage(page),
+                    })?;
                 if std::mem::replace(&mut from, next) == next {
                     break;
                 }

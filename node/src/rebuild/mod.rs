@@ -20,6 +20,7 @@
 //!
 //! All of these calls block.
 
+mod archive;
 mod finalize;
 mod lost_office;
 mod overlay;
@@ -41,6 +42,7 @@ use hansard_domain::{ClusterId, NodeId, ShardId};
 use hansard_runtime::Entropy;
 use hansard_storage::{Disk, FreshIdentity, OpenError, Options, RealDisk, Seams, SnapshotError, Store, StoreError};
 
+pub use archive::ArchiveCheck;
 pub use finalize::{BACKUPS, Contents, Erasure, RestoreOptions, takes_backups};
 pub use lost_office::{LostChange, OfficeRecovery};
 pub use plan::{GivenUp, RestorePlan};
@@ -48,6 +50,7 @@ pub use remains::{SurvivingCopy, SurvivingData};
 pub use replay::{Replay, Rows};
 pub use single_shard::ShardRestore;
 
+use crate::archive::PageCache;
 use crate::config::{NodeConfig, fresh_identity};
 use crate::error::RunError;
 use crate::raft::{Machine, MachineError};
@@ -137,6 +140,7 @@ pub struct Rebuild {
     node: NodeInfo,
     plan: RestorePlan,
     cache_bytes: usize,
+    pages: Arc<PageCache>,
 }
 
 impl Rebuild {
@@ -197,7 +201,8 @@ impl Rebuild {
         // rows written before the raise would stay unencrypted.
         store.shard(ShardId::META)?.raise_level(NEWEST)?;
         let node = plan::node_info(config, fresh.node);
-        Ok(Self { store, data: config.data.clone(), node, plan, cache_bytes: config.memory.shard_cache })
+        let pages = PageCache::new(config.history.clone(), config.history_cache_bytes);
+        Ok(Self { store, data: config.data.clone(), node, plan, cache_bytes: config.memory.shard_cache, pages })
     }
 
     /// Replaces these shards with empty ones. The caller must not load them.
@@ -217,7 +222,7 @@ impl Rebuild {
 
     /// Returns the rows of a shard that has been rebuilt.
     pub fn rebuilt_rows(&self, shard: ShardId) -> Result<hansard_storage::ShardRows, RebuildError> {
-        Ok(self.store.shard(shard)?.rows())
+        Ok(self.rows_with_archive(&self.store.shard(shard)?))
     }
 
     /// Returns the room shards of `view` that this node must rebuild.

@@ -22,13 +22,14 @@ impl<R> RowOverlay<R> {
     }
 }
 
+/// These are only the local rows, as `apply` needs them. To read history, wrap them in `Merged`.
 impl<R: Rows> Rows for RowOverlay<R> {
     type Error = R::Error;
 
     fn get(&self, table: Table, key: &[u8]) -> Result<Option<Bytes>, R::Error> {
         match self.changed.get(&(table, key.to_vec())) {
             Some(value) => Ok(value.clone()),
-            None => self.base.get(table, key),
+            None => self.base.get_local(table, key),
         }
     }
 
@@ -48,7 +49,7 @@ impl<R: Rows> Rows for RowOverlay<R> {
         let mut next = || if reverse { range.next_back() } else { range.next() };
         let (mut changed, mut proceed) = (next(), true);
         let mut show = |key: &[u8], value: &Option<Bytes>| value.as_ref().is_none_or(|value| visit(key, value));
-        self.base.scan(table, from, to, reverse, &mut |key, value| {
+        self.base.scan_local(table, from, to, reverse, &mut |key, value| {
             while let Some(((_, own), changed_to)) =
                 changed.filter(|((_, own), _)| (&own[..] < key) != reverse || own == key)
             {

@@ -27,7 +27,7 @@ impl Rebuild {
     /// Returns the numbers of a shard's held texts that await review in a room that one of `erasures` concerns.
     pub fn held_in_erased_rooms(&self, shard: ShardId, erasures: &[Erasure]) -> Result<Vec<u64>, RebuildError> {
         let rooms: BTreeSet<RoomId> = posted(erasures).map(|(room, ..)| room).collect();
-        let (rows, mut found, mut next) = (self.store.shard(shard)?.rows(), Vec::new(), Some(0));
+        let (rows, mut found, mut next) = (self.rebuilt_rows(shard)?, Vec::new(), Some(0));
         while let Some(after) = next {
             let (page, rest) = read::reviews(&rows, false, after, MAX_PAGE, |item| {
                 !item.held.is_empty() && item.action.place().is_some_and(|room| rooms.contains(&room))
@@ -45,7 +45,7 @@ impl Rebuild {
         items: &[u64],
         erasures: &[Erasure],
     ) -> Result<Vec<Erasure>, RebuildError> {
-        let (rows, mut found) = (self.store.shard(shard)?.rows(), Vec::new());
+        let (rows, mut found) = (self.rebuilt_rows(shard)?, Vec::new());
         for &number in items {
             let Some(item) = read::review(&rows, number)?.filter(|item| item.seq > 0) else { continue };
             // Erasing a message erases its edits too.

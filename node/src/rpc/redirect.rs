@@ -71,7 +71,7 @@ impl_redirect! {
     ListAddresseesResponse ListAttachedResponse ListDueHooksResponse ListRemindedResponse ListUnsaidFilesResponse
     ListUnsaidResponse MailResetResponse MoveCursorResponse NoteDigestResponse NoteExportResponse ProposeMetaResponse
     ReadCursorsResponse ReadIndexResponse ReadMessagesResponse ReadWaitingResponse RecordLinkPreviewsResponse
-    SettleHookResponse
+    SettleHookResponse PlanArchiveResponse ChangeArchiveResponse RecallArchiveResponse ListArchiveResponse
 }
 
 /// Redirects the caller to `leader`. An unknown leader is sent as 0.

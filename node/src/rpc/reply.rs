@@ -3,6 +3,7 @@
 
 use std::time::Duration;
 
+use hansard_domain::Refusal;
 use hansard_proto::{reason, rpc::Status, status};
 use hansard_storage::StoreError;
 use tonic::Code;
@@ -77,6 +78,7 @@ pub(super) fn proposing(error: ProposeError) -> Status {
         }
         // This node is about to transfer leadership, so a retry will find the next leader.
         ProposeError::WrongClock(_) => redirect(&error.to_string(), None),
+        ProposeError::HistoryUnavailable { .. } => status::from_refusal(Refusal::HistoryUnavailable),
         ProposeError::RefusedWithNote { refusal, note } => status::from_refusal_with(refusal, &note),
         ProposeError::Unknown { .. } => status::unknown_outcome(error.to_string()),
     }
@@ -90,6 +92,7 @@ pub(super) fn reading(error: ReadError) -> Status {
         ReadError::Overloaded => {
             status::retryable(Code::ResourceExhausted, reason::OVERLOADED, error.to_string(), status::DEFAULT_RETRY)
         }
+        ReadError::Store(StoreError::NeedsPage(_)) => status::from_refusal(Refusal::HistoryUnavailable),
         // The store has logged the damage, and this node is handing over its leaderships.
         ReadError::Store(StoreError::Engine(_)) => {
             let text = "this node's copy of the data is damaged; retry, and tell an operator if the error persists";

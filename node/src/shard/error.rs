@@ -2,6 +2,7 @@
 
 use std::time::Duration;
 
+use hansard_domain::archive::PageId;
 use hansard_domain::{Refusal, ShardId};
 use hansard_storage::StoreError;
 
@@ -60,6 +61,12 @@ pub enum ProposeError {
          this one"
     )]
     RoomIdRetired,
+    /// Not applied, because the command needs archived history that is not available yet. Retry later.
+    #[error("{}", Refusal::HistoryUnavailable)]
+    HistoryUnavailable {
+        /// The missing page, if it is worth waiting for.
+        fetching: Option<PageId>,
+    },
     /// A rule refused the command permanently, with a note for the requester.
     #[error("{refusal}: {note}")]
     RefusedWithNote { refusal: Refusal, note: String },
@@ -89,6 +96,17 @@ pub enum ReadError {
     Stopped,
     #[error(transparent)]
     Store(#[from] StoreError),
+}
+
+impl From<ReadError> for ProposeError {
+    /// For a read that precedes a proposal. Unless history is missing, the caller should try another node.
+    fn from(error: ReadError) -> Self {
+        match error {
+            ReadError::Store(StoreError::NeedsPage(_)) => Self::HistoryUnavailable { fetching: None },
+            ReadError::NotLeader { leader } => Self::NotLeader { leader },
+            _ => Self::NotLeader { leader: None },
+        }
+    }
 }
 
 #[derive(Debug, thiserror::Error)]
@@ -145,8 +163,11 @@ pub enum HostError {
 
 pub(super) const UNREADABLE: ProposeError = ProposeError::Unknown { reason: "cannot read from storage" };
 
-/// Logs a failed read of the rows, and reports the outcome as unknown.
+/// Logs a failed read of the rows, and reports the outcome as unknown. A missing page is not such a failure.
 pub(crate) fn unreadable(error: StoreError) -> ProposeError {
+    if let StoreError::NeedsPage(page) = error {
+        return ProposeError::HistoryUnavailable { fetching: Some(page) };
+    }
     tracing::error!(%error, "cannot read from storage");
     UNREADABLE
 }

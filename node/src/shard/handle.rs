@@ -6,11 +6,13 @@ use std::ops::Deref;
 use std::sync::{Arc, Mutex, OnceLock};
 use std::time::Duration;
 
+use hansard_domain::archive::{ArchiveChange, PageId};
 use hansard_domain::{Action, Content, Facts, LoadedFacts, Outcome, PersonId, Refusal, RequestId, RuleId, read};
 use hansard_failpoint::{self as failpoint, Point};
 use hansard_runtime::telemetry::Parents;
 use hansard_storage::Store;
 use tokio::sync::Semaphore;
+use tokio::time::Instant;
 
 use super::error::{ProposeError, unreadable};
 use super::hook_marks::HookMarks;
@@ -27,6 +29,7 @@ use super::propose::proposer::Proposals;
 use super::refusals::Refusals;
 use super::replica::Replica;
 use super::replica::lag;
+use super::replica::readers::MAX_WAIT;
 use super::request::{ProposeRequest, unstamped};
 
 /// How long a finality check waits for off-site replication to catch up.
@@ -152,7 +155,7 @@ impl ShardHandle {
 
     pub(super) async fn put(&self, item: Permitted) -> Result<Outcome, ProposeError> {
         self.ready()?;
-        let outcome = self.proposals.propose(item, self.timeout()).await;
+        let outcome = self.put_system(item).await;
         failpoint::pass(Point::RoomAnswer);
         outcome
     }
@@ -183,7 +186,45 @@ impl ShardHandle {
 
     /// Proposes a command that needs no permit.
     pub(super) async fn put_system(&self, item: Permitted) -> Result<Outcome, ProposeError> {
-        self.proposals.propose(item, self.timeout()).await
+        match self.proposals.propose(item.clone(), self.timeout()).await? {
+            Outcome::Refused(Refusal::HistoryUnavailable) => Box::pin(self.recall_and_repeat(item)).await,
+            outcome => Ok(outcome),
+        }
+    }
+
+    /// Recalls the pages that a command needs, one at a time, and proposes it again after each. If the time runs out,
+    /// a retry continues with the remaining pages.
+    async fn recall_and_repeat(&self, item: Permitted) -> Result<Outcome, ProposeError> {
+        let until = Instant::now() + MAX_WAIT;
+        while let Some(page) = self.progress().needed_page(item.request).filter(|_| Instant::now() < until) {
+            self.recall(page).await?;
+            match self.proposals.propose(item.clone(), self.timeout()).await? {
+                Outcome::Refused(Refusal::HistoryUnavailable) => {}
+                outcome => return Ok(outcome),
+            }
+        }
+        Err(ProposeError::HistoryUnavailable { fetching: None })
+    }
+
+    /// Brings a page back as ordinary rows, unless that has already happened.
+    pub(super) async fn recall(&self, page: PageId) -> Result<(), ProposeError> {
+        let Some(rows) = self.load_page(page).await? else { return Ok(()) };
+        let hash = rows.hash();
+        self.propose_archive_change(&ArchiveChange::Recall { rows }).await?;
+        self.inner.pages.cache.remove(&hash);
+        Ok(())
+    }
+
+    /// Returns the count that the change reports.
+    pub(super) async fn propose_archive_change(&self, change: &ArchiveChange) -> Result<u64, ProposeError> {
+        let command = self.system_command(Action::ChangeArchive {}, &Content::default(), RuleId::ClusterKeepsItself);
+        match self.proposals.propose(Permitted { content: change.encode(), ..command }, self.timeout()).await? {
+            Outcome::Committed { seq, .. } => Ok(seq),
+            Outcome::Refused(refusal) => {
+                tracing::error!(shard = %self.id(), %refusal, "the shard refused a change to its archive");
+                Err(ProposeError::HistoryUnavailable { fetching: None })
+            }
+        }
     }
 
     pub(crate) fn people(&self) -> &People {

@@ -20,6 +20,7 @@ use hansard_policy::throttle::{
 };
 use hansard_proto::cluster::v1 as wire;
 use hansard_proto::convert::bytes;
+use hansard_storage::StoreError;
 use tokio::sync::Mutex as Turn;
 use tokio::time::Instant;
 
@@ -150,7 +151,11 @@ impl HeldMessage {
         // Sending the same reply to many users is not worm behaviour, unless the reply contains a link or a file.
         if requests.iter().any(|requests| requests.fingerprint.is_text) {
             let since_us = node.seams.clock.now_us() - i64::from(IDLE_RESET_S) * 1_000_000;
-            let is_reply = read::is_responding(&shard.rows(), *room, *person, since_us);
+            let is_reply = match read::is_responding(&shard.rows(), *room, *person, since_us) {
+                // A send must not depend on a history store, and archived messages are not recent.
+                Err(StoreError::NeedsPage(_)) => Ok(false),
+                is_reply => is_reply,
+            };
             if is_reply.map_err(|_| ProposeError::Unknown { reason: "cannot read from storage" })? {
                 requests.retain(|requests| !requests.fingerprint.is_text);
             }

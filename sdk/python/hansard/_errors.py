@@ -19,7 +19,7 @@ UNKNOWN_OUTCOME_CODES = frozenset(
     }
 )
 # Shards do not store these refusals, so they say nothing about an earlier attempt. See docs/integrate/errors.md.
-UNSTORED_REASONS = frozenset({"LEVEL_TOO_LOW", "NOT_FOUNDED", "ROOM_CLOSED", "TOO_MANY_TODAY"})
+UNSTORED_REASONS = frozenset({"HISTORY_UNAVAILABLE", "LEVEL_TOO_LOW", "NOT_FOUNDED", "ROOM_CLOSED", "TOO_MANY_TODAY"})
 
 
 class HansardError(Exception):

@@ -58,7 +58,13 @@ const RESOURCE_EXHAUSTED = 8;
 export const UNAUTHENTICATED = 16;
 /** CANCELLED, UNKNOWN, DEADLINE_EXCEEDED, ABORTED, INTERNAL and UNAVAILABLE. */
 const UNKNOWN_OUTCOMES: readonly number[] = [1, UNKNOWN, 4, 10, 13, 14];
-const UNSTORED = new Set<string | undefined>(['LEVEL_TOO_LOW', 'NOT_FOUNDED', 'ROOM_CLOSED', 'TOO_MANY_TODAY']);
+const UNSTORED = new Set<string | undefined>([
+  'HISTORY_UNAVAILABLE',
+  'LEVEL_TOO_LOW',
+  'NOT_FOUNDED',
+  'ROOM_CLOSED',
+  'TOO_MANY_TODAY',
+]);
 
 export function faultOf(status: Status | undefined): Fault {
   const fault: Fault = { code: status?.code ?? UNKNOWN, message: status?.message ?? 'the router gave no reason' };

@@ -1,5 +1,6 @@
 //! Implements `RecordService`, through which workers read the audit log by index.
 
+mod archive;
 mod cursors;
 mod digest;
 mod exports;
@@ -17,6 +18,7 @@ use futures_util::{Stream, stream};
 use hansard_domain::Selector;
 use hansard_domain::{Body, ShardId, limits::MAX_PAGE_BYTES, read};
 use hansard_proto::cluster::v1::{self as wire, record_service_server::RecordService};
+use hansard_storage::{ShardRows, StoreError};
 use tokio::time::Instant;
 use tokio_stream::wrappers::ReceiverStream;
 use tonic::{Code, Extensions, Request, Response, Status, Streaming};
@@ -307,6 +309,38 @@ impl RecordService for Record {
         Ok(Response::new(wire::ReadCheckpointResponse { done, leader, note }))
     }
 
+    async fn plan_archive(
+        &self,
+        request: Request<wire::PlanArchiveRequest>,
+    ) -> Result<Response<wire::PlanArchiveResponse>, Status> {
+        self.admit_reader(&request, &request.get_ref().shard)?;
+        redirect::respond(archive::plan(&self.0, request.get_ref()).await)
+    }
+
+    async fn change_archive(
+        &self,
+        request: Request<wire::ChangeArchiveRequest>,
+    ) -> Result<Response<wire::ChangeArchiveResponse>, Status> {
+        self.admit_reader(&request, &request.get_ref().shard)?;
+        redirect::respond(archive::change(&self.0, request.get_ref()).await)
+    }
+
+    async fn recall_archive(
+        &self,
+        request: Request<wire::RecallArchiveRequest>,
+    ) -> Result<Response<wire::RecallArchiveResponse>, Status> {
+        self.admit(&request)?;
+        redirect::respond(archive::recall(&self.0, request.get_ref()).await)
+    }
+
+    async fn list_archive(
+        &self,
+        request: Request<wire::ListArchiveRequest>,
+    ) -> Result<Response<wire::ListArchiveResponse>, Status> {
+        self.admit(&request)?;
+        redirect::respond(archive::list(&self.0, request.get_ref()).await)
+    }
+
     async fn read_tree(
         &self,
         request: Request<wire::ReadTreeRequest>,
@@ -370,8 +404,7 @@ impl Follower {
             let (shard, from, size) = (self.shard, self.next, replica.progress().record_size());
             if from < size {
                 let selectors = if size < self.select_from_size { Arc::default() } else { self.selectors.clone() };
-                let page =
-                    replica.read_applied(move |rows| read::selected(rows, shard, &selectors, from, MESSAGE_BYTES));
+                let page = replica.read_applied(move |rows| available_entries(rows, shard, &selectors, from));
                 let page = page.await.map_err(|error| Status::unavailable(error.to_string()))?;
                 if let Some(last) = page.last() {
                     self.next = last.header.index + 1;
@@ -401,6 +434,23 @@ impl Follower {
             entry.body = Body::Erased(entry.body.commitment());
         }
         entry.encode().into()
+    }
+}
+
+/// Reads the next entries of a feed. They can be spread over more archived pages than one read can wait for, or than
+/// the cache can hold, so the feed then continues with fewer entries, whose pages have arrived.
+fn available_entries(
+    rows: &ShardRows,
+    shard: ShardId,
+    selectors: &[Selector],
+    from: u64,
+) -> Result<Vec<read::RecordEntry>, StoreError> {
+    let mut bytes = MESSAGE_BYTES;
+    loop {
+        match read::selected(rows, shard, selectors, from, bytes) {
+            Err(StoreError::NeedsPage(_)) if bytes > 1 => bytes /= 4,
+            result => return result,
+        }
     }
 }
 

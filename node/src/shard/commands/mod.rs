@@ -2,6 +2,7 @@
 //! timers issue.
 
 mod action_checks;
+mod archive;
 mod branches;
 mod containment;
 mod hooks;

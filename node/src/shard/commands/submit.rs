@@ -16,6 +16,9 @@ use crate::shard::propose::batch::permitted;
 use crate::shard::propose::responder::Responder;
 use crate::shard::request::{ProposeRequest, unstamped};
 
+/// The number of archived pages that one request waits for before it is proposed. A retry finds them in the cache.
+const MAX_PAGES_PER_CHECK: usize = 4;
+
 impl ShardHandle {
     /// The fast path: proposes immediately if cached facts permit the request, and calls `respond` with the outcome.
     /// Otherwise returns both arguments, for the caller to use [`ShardHandle::submit`].
@@ -43,7 +46,21 @@ impl ShardHandle {
 
     /// Authorises a request against the locally applied state and proposes it; apply checks it again. Refusals are
     /// recorded, up to a rate limit, and returned. A retry gets its original outcome, even if it is now forbidden.
-    pub async fn submit(&self, mut request: ProposeRequest) -> Result<Outcome, ProposeError> {
+    pub async fn submit(&self, request: ProposeRequest) -> Result<Outcome, ProposeError> {
+        let mut pages = 0;
+        loop {
+            match self.submit_once(request.clone()).await {
+                // The checks run on a runtime thread, so they fail instead of waiting for an archived page.
+                Err(ProposeError::HistoryUnavailable { fetching: Some(page) }) if pages < MAX_PAGES_PER_CHECK => {
+                    Box::pin(self.load_page(page)).await?;
+                    pages += 1;
+                }
+                result => return result,
+            }
+        }
+    }
+
+    async fn submit_once(&self, mut request: ProposeRequest) -> Result<Outcome, ProposeError> {
         self.ready()?;
         request.action = request.action.for_level(self.level());
         if let Err(error) = self.guard.admits() {

@@ -32,6 +32,7 @@ use super::replica::lag;
 use super::replica::names::Names;
 use super::replica::readers::Readers;
 use super::replica::{Consensus, Replica};
+use crate::archive::PageCache;
 use crate::raft::blocking::blocking;
 use crate::raft::service::{Groups, Stores};
 use crate::raft::types::{Group, LogId};
@@ -92,6 +93,7 @@ impl ShardHost {
     pub fn new(seams: HostSeams) -> Result<Arc<ShardHost>, HostError> {
         seams.tuning.config("check").map_err(|error| HostError::Tuning(error.to_string()))?;
         let transfers = Transfers::new(seams.tuning.snapshot_bytes_per_second, seams.tuning.snapshot_keep);
+        let readers = Readers::start(PageCache::new(seams.history.clone(), seams.history_cache_bytes));
         let rules = Rules::new(seams.store.clone());
         let lease = Arc::new(OfficeLease::new(seams.local.clone(), seams.clocks.clock().clone()));
         Ok(Arc::new(ShardHost {
@@ -99,7 +101,7 @@ impl ShardHost {
             pacer: Arc::default(),
             expiry_turns: Arc::new(Semaphore::new(1)),
             transfers,
-            readers: Readers::start(),
+            readers,
             timings: Arc::default(),
             rules,
             lease,
@@ -313,6 +315,10 @@ impl ShardHost {
     /// Returns the office lease, which tracks this node's last contact with `meta`.
     pub(crate) fn lease(&self) -> &OfficeLease {
         &self.lease
+    }
+
+    pub(crate) fn pages(&self) -> &PageCache {
+        &self.readers.pages
     }
 
     pub fn timings(&self) -> &Timings {

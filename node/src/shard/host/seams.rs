@@ -5,6 +5,7 @@ use std::sync::Arc;
 use hansard_runtime::Entropy;
 use hansard_storage::Store;
 
+use crate::archive::HistoryStore;
 use crate::clocks::Clocks;
 use crate::raft::{ApplySink, NodeInfo, Peers, Tuning};
 
@@ -18,5 +19,8 @@ pub struct HostSeams {
     pub entropy: Arc<dyn Entropy>,
     /// Receives the results of apply.
     pub sink: Arc<dyn ApplySink>,
+    /// The stores of archived history.
+    pub history: Option<Arc<dyn HistoryStore>>,
+    pub history_cache_bytes: usize,
     pub tuning: Tuning,
 }

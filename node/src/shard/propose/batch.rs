@@ -59,6 +59,7 @@ pub(in crate::shard) trait Item: Send + Sync + Sized + 'static {
 }
 
 /// An authorised command for a room shard, with the details of its permit.
+#[derive(Clone)]
 pub(in crate::shard) struct Permitted {
     pub(in crate::shard) actor: PersonId,
     pub(in crate::shard) request: RequestId,

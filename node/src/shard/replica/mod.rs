@@ -6,6 +6,7 @@ pub(super) mod lag;
 pub(super) mod leadership;
 mod membership;
 pub(super) mod names;
+mod pages;
 mod read_index;
 pub(super) mod readers;
 mod reading;
@@ -18,6 +19,7 @@ use std::time::Duration;
 
 use futures_util::future::BoxFuture;
 use hansard_domain::ShardId;
+use hansard_domain::archive::{self, PageId, PageRows};
 use hansard_runtime::Clock;
 use hansard_storage::{ShardRows, ShardStore, StoreError};
 use openraft::RaftState;
@@ -25,11 +27,12 @@ use openraft::async_runtime::watch::WatchReceiver;
 use tokio::sync::{OwnedRwLockWriteGuard, RwLock, mpsc, watch};
 
 use self::freshness::Freshness;
-use super::error::{ProposeError, ReadError};
+use super::error::{ProposeError, ReadError, unreadable};
 
 use self::lag::Lag;
 use self::leadership::Leadership;
 use self::names::Names;
+use self::pages::Pages;
 use self::readers::Readers;
 use self::reading::{AnyQuery, AnyValue, Reading};
 use self::reads::Reader;
@@ -68,6 +71,7 @@ pub(super) struct Inner {
     leadership: watch::Receiver<Leadership>,
     reads: mpsc::Sender<Reader>,
     readers: Arc<Readers>,
+    pub(super) pages: Pages,
     freshness: Freshness,
     admission: Admission,
     /// See [`Replica::quiesce`].
@@ -132,6 +136,7 @@ impl Replica {
                 peers,
                 leadership,
                 reads,
+                pages: Pages::new(readers.pages.clone(), id),
                 readers,
                 freshness: Freshness::new(clock),
                 admission,
@@ -184,8 +189,24 @@ impl Replica {
     }
 
     /// Returns the locally applied rows. A failed read makes the node give up its leaderships.
+    ///
+    /// A read of archived rows waits for their page only within [`Replica::read`] or [`Replica::read_applied`].
+    /// Elsewhere it fails with [`StoreError::NeedsPage`] unless the page is cached, and the page is fetched for a retry.
     pub fn rows(&self) -> ShardRows {
-        self.inner.store.rows().for_reader()
+        self.inner.store.rows().for_reader().with_pages(self.inner.pages.waiting.clone())
+    }
+
+    /// Like [`Replica::rows`], but a read of a page that is not cached fails at once, even on a reader thread. The page
+    /// is fetched for a retry. Use this where other requests would wait behind the read.
+    pub(crate) fn rows_without_waiting(&self) -> ShardRows {
+        self.inner.store.rows().for_reader().with_pages(self.inner.pages.immediate.clone())
+    }
+
+    /// Returns the rows of a page, from the cache or from a store. Returns `None` if the page is no longer archived.
+    pub(in crate::shard) async fn load_page(&self, id: PageId) -> Result<Option<PageRows>, ProposeError> {
+        let Some((page, object)) = archive::locate(&self.rows(), id).map_err(unreadable)? else { return Ok(None) };
+        let fetched = tokio::time::timeout(readers::MAX_WAIT, self.inner.pages.cache.get(self.id(), &page, &object));
+        fetched.await.ok().flatten().map(Some).ok_or(ProposeError::HistoryUnavailable { fetching: None })
     }
 
     pub fn progress(&self) -> &Progress {

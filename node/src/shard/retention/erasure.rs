@@ -75,7 +75,7 @@ impl ShardHandle {
                 };
                 retention_check.failed.map_or(found, Err)
             };
-            let mut found = self.read(scan).await.map_err(|_| ProposeError::NotLeader { leader: None })?;
+            let mut found = self.read(scan).await?;
             found.gone += withheld;
             let (with_messages, excess) = found.drafts.split_at(found.drafts.len().min(MAX_ERASED - found.seqs.len()));
             match self.erase_drafts(officer, (room, holds), excess, &reason).await? {

@@ -25,8 +25,7 @@ impl ShardHandle {
         let (shard, unavailable) = (self.id(), || ProposeError::NotLeader { leader: None });
         let (holds, held) = self.current_holds().await?.ok_or_else(unavailable)?;
         let mut retention_check = self.min_retention_check(address, &ErasureTarget::Of(person, 0))?;
-        let (texts, next) =
-            self.read(move |rows| first_level::texts_of(rows, shard, person, from)).await.map_err(|_| unavailable())?;
+        let (texts, next) = self.read(move |rows| first_level::texts_of(rows, shard, person, from)).await?;
         let mut kept = Erasable { next: next.map(|next| ENTRY_BASE + next), ..Erasable::default() };
         let reason = Content { reason: Some(reason), ..Content::default() };
         for (header, content) in texts {

@@ -42,7 +42,7 @@ impl ShardHandle {
                 let is_free = |item: &ReviewItem| matches!(read::is_in_extents(rows, &held, item), Ok(false));
                 read::unsent_texts(rows, at, MAX_ERASED, |item| wanted(item) && is_free(item))
             };
-            let (found, next) = self.read(scan).await.map_err(|_| ProposeError::NotLeader { leader: None })?;
+            let (found, next) = self.read(scan).await?;
             let mut items: Vec<u64> = found.into_iter().map(|(item, _)| item).collect();
             if items.is_empty() {
                 return Ok((0, next));

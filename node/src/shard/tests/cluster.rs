@@ -156,6 +156,8 @@ impl Cluster {
             clocks: node.clocks.clone(),
             entropy: Arc::new(OsEntropy),
             sink: Arc::new(NoSink),
+            history: None,
+            history_cache_bytes: 0,
             tuning: self.tuning.clone(),
         });
         let host = host.expect("a host");

@@ -61,7 +61,7 @@ pub(crate) async fn read_batch(
     };
     let prepare = |(request, shard): (&wire::ShardHistory, Result<ShardHandle, Status>)| {
         let shard = shard.ok()?;
-        Some((shard.rows(), query(&shard, principal, request.read.as_ref()?).ok()?))
+        Some((shard.rows_without_waiting(), query(&shard, principal, request.read.as_ref()?).ok()?))
     };
     let reads: Vec<_> = batch.reads.iter().zip(confirmed).map(prepare).collect();
     let job = move |_: &ShardRows| {

@@ -1,0 +1,81 @@
+//! The leader's part in archiving: it plans pages for the worker, and drops rows only if it can read them back.
+
+use std::time::Duration;
+
+use futures_util::{StreamExt, TryStreamExt, stream};
+use hansard_domain::archive::{self, ArchiveChange, PageId, Plan, StoredPage};
+use tokio::time::Instant;
+
+use crate::archive::{FetchError, PageAddress};
+use crate::shard::error::{ProposeError, ReadError};
+use crate::shard::handle::ShardHandle;
+
+/// The cutoff advances in steps of at most this length, so that a quiet room does not get a tiny page in every pass.
+const MAX_CUTOFF_STEP: Duration = Duration::from_secs(7 * 86_400);
+
+/// The number of pages that are read back at the same time.
+const READ_BACK_CONCURRENCY: usize = 16;
+
+/// The limits on one call that recalls pages for the worker.
+const RECALL_PAGES: usize = 64;
+const RECALL_TIME: Duration = Duration::from_secs(2);
+
+impl ShardHandle {
+    /// Returns the next pages whose entries are all older than `age`.
+    pub(crate) async fn plan_archive(&self, age: Duration, from: Option<PageId>) -> Result<Plan, ReadError> {
+        let cutoff_us = cutoff_us(self.now_us(), age);
+        self.read(move |rows| archive::plan(rows, cutoff_us, from)).await
+    }
+
+    /// Checks that this node can read every page from its own stores, which may differ from those of the worker.
+    pub(crate) async fn read_back(&self, object: &str, pages: &[StoredPage]) -> Result<(), FetchError> {
+        let wanted = pages.iter().map(|page| (PageAddress::new(self.id(), object, &page.location), page.hash));
+        let fetches = stream::iter(Vec::from_iter(wanted))
+            .map(|(address, hash)| async move { self.inner.pages.cache.fetch(address, hash).await.map(drop) });
+        fetches.buffer_unordered(READ_BACK_CONCURRENCY).try_collect().await
+    }
+
+    /// Registers an object or archives pages. Returns the count that the change reports.
+    pub(crate) async fn change_archive(&self, change: &ArchiveChange) -> Result<u64, ProposeError> {
+        self.require_serving()?;
+        self.propose_archive_change(change).await
+    }
+
+    /// Recalls some archived pages, and returns their number. It is 0 only if the shard has none.
+    pub(crate) async fn recall_some(&self) -> Result<u64, ProposeError> {
+        let pages = self.read(|rows| archive::pages(rows, None, RECALL_PAGES)).await?;
+        let (until, mut count) = (Instant::now() + RECALL_TIME, 0);
+        for page in pages {
+            // Recalls fill the disk, so they stop when messages would.
+            self.ready()?;
+            self.recall(page.id).await?;
+            count += 1;
+            if Instant::now() >= until {
+                break;
+            }
+        }
+        Ok(count)
+    }
+}
+
+fn cutoff_us(now_us: i64, age: Duration) -> i64 {
+    let micros = |span: Duration| i64::try_from(span.as_micros()).unwrap_or(i64::MAX);
+    let cutoff_us = now_us.saturating_sub(micros(age)).max(0);
+    cutoff_us - cutoff_us % micros(age.min(MAX_CUTOFF_STEP)).max(1)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn cutoff_is_rounded_down_to_a_week_or_to_the_age() {
+        const DAY_US: i64 = 86_400_000_000;
+        let days = |count: u64| Duration::from_secs(count * 86_400);
+        assert_eq!(cutoff_us(110 * DAY_US, days(90)), 14 * DAY_US);
+        assert_eq!(cutoff_us(111 * DAY_US, days(90)), 21 * DAY_US);
+        assert_eq!(cutoff_us(10 * DAY_US + 5, days(1)), 9 * DAY_US);
+        assert_eq!(cutoff_us(12_345, Duration::ZERO), 12_345);
+        assert_eq!(cutoff_us(12_345, Duration::MAX), 0);
+    }
+}
