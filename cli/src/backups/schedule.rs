@@ -4,12 +4,13 @@ use std::time::Duration;
 
 use anyhow::Result;
 use clap::Args;
+use hansard_backup::archive::{Archiver, Mode};
 use hansard_backup::schedule::{self, Schedule, schedule_name, worker_name};
 use hansard_runtime::telemetry;
 
 use super::args::{FileStoreArgs, StoreArgs};
 use crate::exit::Exit;
-use crate::parse::duration;
+use crate::parse::{archive, duration};
 use crate::settings::worker::WorkerArgs;
 
 /// The arguments of `hansard worker backup`.
@@ -35,6 +36,17 @@ pub(crate) struct ScheduleArgs {
     /// Limit the read rate, in MiB per second [default: unlimited].
     #[arg(long, value_name = "MIB")]
     pace: Option<u64>,
+    /// Move history that is older than this from the nodes to --history-stores. Without a value, the age is 90d. The
+    /// request ids of archived messages are then remembered for only 90 days. `off` brings all history back to the
+    /// nodes [default: nothing is moved].
+    #[arg(long, value_name = "AGE|off", num_args = 0..=1, default_missing_value = "on", value_parser = archive::parse)]
+    archive: Option<Mode>,
+    /// The directories or buckets that each get a copy of the archived history. The nodes need them too.
+    #[arg(long, env = "HANSARD_HISTORY_STORES", value_name = "PLACE,...", value_delimiter = ',')]
+    history_stores: Vec<String>,
+    /// Allow archiving to a single store, because it keeps several copies itself.
+    #[arg(long, requires = "archive")]
+    history_store_is_redundant: bool,
     #[command(flatten)]
     common: WorkerArgs,
 }
@@ -45,5 +57,12 @@ pub(crate) async fn run(args: ScheduleArgs) -> Result<Exit> {
     let worker = &worker_name(args.name.as_deref(), target.store);
     let _telemetry = telemetry::init(&telemetry, "hansard-worker", worker)?;
     let ScheduleArgs { every, full_every, keep, pace, .. } = args;
-    schedule::run(&record.for_any_kind(), Schedule { target, files, worker, every, full_every, keep, pace }).await
+    let archiver = |mode| Archiver::new(mode, &args.history_stores, args.history_store_is_redundant, target.part);
+    let (archiver, record) = (args.archive.map(archiver).transpose()?, record.for_any_kind());
+    let backups = schedule::run(&record, Schedule { target, files, worker, every, full_every, keep, pace });
+    let Some(archiver) = archiver else { return backups.await };
+    tokio::select! {
+        exit = backups => exit,
+        never = archiver.run(record.clone()) => match never {},
+    }
 }

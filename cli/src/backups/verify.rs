@@ -11,6 +11,7 @@ use hansard_domain::part::Part;
 use super::args::StoresArgs;
 use crate::exit::Exit;
 use crate::output::print;
+use crate::settings::node::history_stores;
 
 #[derive(Debug, Args)]
 pub(crate) struct VerifyArgs {
@@ -28,6 +29,9 @@ pub(crate) struct VerifyArgs {
     /// The cluster key file. It need not exist unless the backup is encrypted.
     #[arg(long, env = "HANSARD_CLUSTER_KEY", value_name = "FILE")]
     cluster_key: Option<PathBuf>,
+    /// The nodes' stores of archived history. Required if any history is archived.
+    #[arg(long, env = "HANSARD_HISTORY_STORES", value_name = "PLACE,...", value_delimiter = ',')]
+    history_stores: Vec<String>,
     /// Check only that every file is present and matches its checksum. This needs no key, and does not test a restore.
     #[arg(long)]
     checksums_only: bool,
@@ -44,6 +48,7 @@ pub(super) async fn run(args: VerifyArgs) -> Result<Exit> {
         stores: &args.places.store,
         id: args.id.as_deref().or(args.positional_id.as_deref()),
         scratch: args.scratch,
+        history: history_stores(&args.history_stores)?,
         cluster_key: args.cluster_key,
         checksums_only: args.checksums_only,
         part: args.part,

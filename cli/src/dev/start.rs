@@ -43,6 +43,10 @@ pub(crate) struct RunArgs {
     /// `backup verify` and `backup restore` with --cluster-key. Encryption stays on at later starts.
     #[arg(long)]
     sealed: bool,
+    /// Move history that is older than this to two stores in the data directory. Without a value, the age is 90d; 0s
+    /// archives each shard's entries 256 at a time. `off` brings all history back to the nodes.
+    #[arg(long, value_name = "AGE|off", num_args = 0..=1, default_missing_value = "on", value_parser = archive_mode)]
+    archive: Option<String>,
     /// Disable the search index, which uses some CPU for each message.
     #[arg(long)]
     no_search: bool,
@@ -116,6 +120,10 @@ fn router_setting(text: &str) -> Result<String> {
     Ok(text.to_owned())
 }
 
+fn archive_mode(text: &str) -> Result<String, String> {
+    crate::parse::archive::parse(text).map(|_| text.to_owned())
+}
+
 pub(super) async fn run(args: RunArgs) -> Result<()> {
     let scan = args.scanner.as_ref().map_or_else(|| "none".to_owned(), ToString::to_string);
     let options = Options {
@@ -123,6 +131,7 @@ pub(super) async fn run(args: RunArgs) -> Result<()> {
         router_settings: args.router_setting,
         node_settings: args.node_setting,
         for_load_tests: args.for_load_tests,
+        archive: args.archive,
         search: !args.no_search,
         scan: (!args.no_files).then_some(scan),
         push: (!args.no_push).then(|| args.push_setting.join("\n")),

@@ -76,6 +76,7 @@ pub(crate) async fn run(args: NodeArgs) -> Result<Exit> {
     let scans = hansard_scan::Counters::default();
     let place = settings.files.as_deref().zip(record.as_ref());
     let scan = scan::for_node(&config.name, scanner, place, &settings.site_files, max_file_bytes, &scans)?;
+    let archiver = settings::node::archiver(&settings)?;
     let (export, search) = (settings.export_folder.clone(), settings.search_folder.clone());
     if args.check_config {
         if let Some(tls) = &config.tls {
@@ -113,13 +114,15 @@ pub(crate) async fn run(args: NodeArgs) -> Result<Exit> {
     let export = export.map(|(record, folder)| tokio::spawn(export::host(record, format!("export@{name}"), folder)));
     let file_worker =
         record.clone().zip(file_worker).map(|(record, file_worker)| tokio::spawn(files::host(record, file_worker)));
+    let archiver = record.clone().zip(archiver);
+    let archiver = archiver.map(|(record, archiver)| tokio::spawn(async { match archiver.run(record).await {} }));
     let search = record.zip(search);
     let search = search.map(|(record, folder)| tokio::spawn(search::host(record, format!("search@{name}"), folder)));
     let digest = digest.map(|digest| tokio::spawn(digest::host(digest)));
     let scan = scan.map(|scan| tokio::spawn(scan::host(scan)));
     let push = push.map(|push| tokio::spawn(push::host(push)));
     let webhooks = webhooks.map(webhooks::Hosted::start);
-    let workers: Vec<_> = [export, search, digest, file_worker, scan, push].into_iter().flatten().collect();
+    let workers: Vec<_> = [export, search, digest, file_worker, scan, push, archiver].into_iter().flatten().collect();
     let stopped = tokio::select! {
         signal = stop_signal() => Ok(Some(signal?)),
         () = handle.await_repair() => Ok(None),
@@ -159,7 +162,10 @@ fn hosted_record(settings: &NodeSettings, config: &NodeConfig) -> Result<Option<
     let NodeSettings { export_folder, digest_config, push_config, webhooks_config, search_folder, files, .. } =
         settings;
     let paths = [export_folder, digest_config, push_config, webhooks_config, search_folder];
-    if paths.into_iter().all(Option::is_none) && files.is_none() {
+    if paths.into_iter().all(Option::is_none)
+        && files.is_none()
+        && settings.archive.as_deref().is_none_or(str::is_empty)
+    {
         return Ok(None);
     }
     let tls = match (&config.tls, &settings.worker_tls_cert, &settings.worker_tls_key) {

@@ -6,12 +6,14 @@ use std::time::Duration;
 
 use anyhow::{Context, Result};
 use clap::Args;
-use hansard_node::{Memory, NodeConfig};
+use hansard_backup::archive::{Archiver, HistoryStores};
+use hansard_domain::part::Part;
+use hansard_node::{HistoryStore, Memory, NodeConfig};
 use hansard_runtime::net::Transport;
 use hansard_storage::{KeyFile, KeySource, Keyring};
 
 use super::table::{Flags, settings};
-use crate::parse::duration;
+use crate::parse::{archive, duration};
 use crate::settings;
 
 settings! {
@@ -50,6 +52,10 @@ settings! {
         write_buffer_bytes: Option<usize>, "BYTES", "", "Memory for the state database's write buffers";
         log_cache_bytes: Option<usize>, "BYTES", "", "Memory for caching the latest Raft log entries";
         shard_cache_bytes: Option<usize>, "BYTES", "", "Memory per shard for caching rooms, members and recent requests";
+        history_stores: Vec<String>, "PLACE,...", "", "The directories or buckets that hold archived history, nearest first. Each has a full copy. Set this on every node before you enable archiving";
+        history_cache_bytes: usize, "BYTES", "134217728", "Memory for caching archived history, in addition to the memory budget";
+        archive: Option<String>, "AGE|on|off", "", "Archive from this node, instead of from `hansard worker backup`: move history that is older than this to `history_stores`. `on` means 90d. The request ids of archived messages are then remembered for only 90 days. `off` brings all history back. One node per cluster is enough";
+        history_store_is_redundant: bool, "BOOL", "false", "Allow `archive` with a single history store, because it keeps several copies itself";
         export_folder: Option<PathBuf>, "DIR", "", "Continuously export the entire audit log to this directory. One node per cluster is enough";
         digest_config: Option<PathBuf>, "FILE", "", "Run the e-mail digest worker in this node, with the settings in this file. Running it on a second node sends no duplicates";
         push_config: Option<PathBuf>, "FILE", "", "Run the Web Push worker in this node, with the settings in this file";
@@ -113,12 +119,30 @@ pub(crate) fn config(settings: &mut NodeSettings) -> Result<NodeConfig> {
         log_bytes: settings.log_bytes,
         snapshot_bytes_per_second: settings.snapshot_bytes_per_second,
         keys: settings.cluster_key.clone().map(keyring).transpose()?,
+        history: history_stores(&settings.history_stores)?,
+        history_cache_bytes: settings.history_cache_bytes,
         forget_within: Duration::from_secs(settings.forget_within_s),
         verify_bytes_per_second: settings.verify_bytes_per_second,
         blob_files: settings.blob_files,
         memory: memory(settings)?,
         ..NodeConfig::new(name, settings.site.clone(), settings.data.clone())
     })
+}
+
+/// Returns the stores of archived history, or `None` if the list is empty.
+pub(crate) fn history_stores(locations: &[String]) -> Result<Option<Arc<dyn HistoryStore>>> {
+    if locations.is_empty() {
+        return Ok(None);
+    }
+    Ok(Some(Arc::new(HistoryStores::new(locations).context("bad configuration")?)))
+}
+
+/// Returns the archiving worker that the node hosts, if any.
+pub(crate) fn archiver(settings: &NodeSettings) -> Result<Option<Archiver>> {
+    let Some(text) = settings.archive.as_deref().filter(|text| !text.is_empty()) else { return Ok(None) };
+    let mode = archive::parse(text).map_err(|why| anyhow::anyhow!("bad configuration: archive: {why}"))?;
+    let archiver = Archiver::new(mode, &settings.history_stores, settings.history_store_is_redundant, Part::ONLY);
+    archiver.map(Some).context("bad configuration")
 }
 
 fn duration_or_off(name: &str, text: Option<&str>) -> Result<Option<Duration>> {

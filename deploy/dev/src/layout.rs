@@ -61,6 +61,11 @@ impl Layout {
         self.data.join("files")
     }
 
+    /// The directories of the two stores for archived history.
+    pub(crate) fn history_stores(&self) -> [PathBuf; 2] {
+        ["history", "history-mirror"].map(|name| self.data.join(name))
+    }
+
     /// The directory of an office's store for the files of confined shards.
     pub(crate) fn files_of(&self, office: &str) -> PathBuf {
         self.data.join(format!("files-{office}"))

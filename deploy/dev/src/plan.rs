@@ -40,6 +40,8 @@ pub struct Options {
     pub router_settings: Vec<String>,
     pub node_settings: Vec<String>,
     pub for_load_tests: bool,
+    /// The `archive` setting of the first node.
+    pub archive: Option<String>,
     /// Whether the first node hosts a search index.
     pub search: bool,
     /// The virus scanner, as a value of the `scan` setting. `None` disables file attachments.
@@ -149,6 +151,9 @@ impl Plan {
         let nodes: Vec<String> = self.initial_nodes().iter().map(|node| node.address("rpc")).collect();
         ca.ensure(layout, WORKER, Role::Worker, None)?;
         files::write(&layout.config(WORKER), worker_settings(layout, &nodes, WORKER).as_bytes())?;
+        if options.archive.is_some() {
+            layout.history_stores().iter().try_for_each(|store| files::private_directory(store))?;
+        }
         for server in self.servers() {
             let office = reach.map(|_| server.site);
             ca.ensure(layout, &server.name, server.role, office)?;
@@ -166,6 +171,9 @@ impl Plan {
             if let Some(extra) = options.push.as_ref().filter(|_| server.name == self.nodes[0].name) {
                 write_push_settings(layout, extra)?;
                 put(&mut text, "push_config", &path(&layout.config(PUSH)));
+            }
+            if let Some(archive) = options.archive.as_ref().filter(|_| server.name == self.nodes[0].name) {
+                put(&mut text, "archive", archive);
             }
             if let Some(reach) = reach {
                 put(&mut text, "reach", &reach[server.site]);
@@ -264,6 +272,10 @@ fn node_settings(layout: &Layout, node: &Server, nodes: &[String], options: &Opt
     if layout.cluster_key().exists() {
         put(&mut text, "cluster_key", &path(&layout.cluster_key()));
     }
+    // Archived history stays readable at later starts without --archive.
+    if layout.history_stores().iter().any(|store| store.exists()) {
+        put(&mut text, "history_stores", &layout.history_stores().map(|store| path(&store)));
+    }
     text.extend(options.node_settings.iter().flat_map(|line| [line, "\n"]));
     text
 }
@@ -339,6 +351,7 @@ mod tests {
             router_settings: Vec::new(),
             node_settings: Vec::new(),
             for_load_tests: false,
+            archive: None,
             search: true,
             scan: Some("none".to_owned()),
             push: None,

@@ -3,6 +3,7 @@
 //! A backup reads a running cluster as a worker does. A restore writes the data directory of a stopped node, through
 //! `hansard_node::rebuild`. Functions return their results, and print only warnings and progress, to standard error.
 
+pub mod archive;
 mod attachments;
 mod catalog;
 #[cfg(test)]

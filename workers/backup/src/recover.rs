@@ -14,6 +14,7 @@ use hansard_node::rebuild::{GivenUp, Rebuild, RebuildError, RestoreOptions, Rest
 use hansard_runtime::OsEntropy;
 use tokio::task::block_in_place;
 
+use super::archive::warn_if_unreadable;
 use super::gaps::warn_of_loss;
 use super::plan::{PlanFile, PlannedNode};
 pub use super::recovery_share::{BackupCopy, Share};
@@ -117,7 +118,10 @@ impl<'a> Recovery<'a> {
         let loaded = async {
             let plan_path = self.plan_path.filter(|_| self.is_first);
             plan_path.map_or(Ok(()), |path| write_plan(path, &self.file))?;
-            let loaded = Box::pin(share.load(&rebuild, config, &mut options)).await;
+            let mut loaded = Box::pin(share.load(&rebuild, config, &mut options)).await;
+            if loaded.is_ok() {
+                loaded = warn_if_unreadable(&rebuild, &Vec::from_iter(share.shards.keys().copied())).await;
+            }
             if let Some(path) = plan_path.filter(|_| loaded.is_err()) {
                 // Another attempt makes a new plan, and reports this file if it is still there.
                 let _ = std::fs::remove_file(path);

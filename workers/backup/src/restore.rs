@@ -20,6 +20,7 @@ use hansard_runtime::OsEntropy;
 use hansard_storage::Keyring;
 use tokio::task::{JoinSet, block_in_place};
 
+use super::archive;
 use super::catalog::{Catalog, RestorePoint};
 use super::keys;
 use super::manifest::format_time;
@@ -66,6 +67,10 @@ pub(super) async fn restore(
         Ok(rebuild.own_shards(view).map_err(refusal)?.into_iter().filter(|shard| !empty.contains(shard)).collect())
     };
     let (rebuild, entries, shards) = load(catalog, point, config, plan, given_up.clone(), &choose).await?;
+    if let Err(error) = archive::warn_if_unreadable(&rebuild, &shards).await {
+        discard(rebuild);
+        return Err(error);
+    }
     if let Some((stores, on_files)) = files {
         match Box::pin(restored_files::process(&rebuild, (catalog, point), &shards, Some(stores))).await {
             Ok(counts) => on_files(counts, stores)?,
@@ -94,7 +99,13 @@ pub(super) async fn verify(
 ) -> Result<(u64, Vec<ShardId>, FileCounts)> {
     let (rebuild, entries, shards) =
         load(catalog, point, config, None, GivenUp::default(), &|_, view| Ok(choose(view))).await?;
-    let files = Box::pin(restored_files::process(&rebuild, (catalog, point), &shards, None)).await;
+    let files = async {
+        if let Some(problem) = archive::check_restored(&rebuild, &shards).await? {
+            return Err(Failure::refused(format!("backup {} is incomplete: {problem}", point.manifest.id)).into());
+        }
+        Box::pin(restored_files::process(&rebuild, (catalog, point), &shards, None)).await
+    };
+    let files = files.await;
     block_in_place(|| rebuild.abandon())?;
     Ok((entries, shards, files?))
 }

@@ -10,6 +10,7 @@ use hansard_node::rebuild::{RebuildError, RestoreOptions, ShardRestore};
 use hansard_runtime::OsEntropy;
 use tokio::task::block_in_place;
 
+use super::archive::warn_if_unreadable;
 use super::catalog::Catalog;
 use super::restore::{discard, erasures_of_released, load_shard, refusal};
 
@@ -44,6 +45,10 @@ pub async fn run(
     let mut erasures = catalog.erasures_since(&point).await?;
     let work = NodeConfig { data: config.data.join(WORK_DIR), ..config.clone() };
     let rebuild = load_shard(&catalog, &point, &work, shard).await?;
+    if let Err(error) = warn_if_unreadable(&rebuild, &[shard]).await {
+        discard(rebuild);
+        return Err(error);
+    }
     erasures.extend(erasures_of_released(&rebuild, &[shard], &[&catalog], &work, &erasures).await);
     let options = RestoreOptions {
         source: id.clone(),

@@ -8,7 +8,7 @@ use hansard_command::exit::Failure;
 use hansard_domain::ShardId;
 use hansard_domain::meta::MetaView;
 use hansard_domain::part::Part;
-use hansard_node::NodeConfig;
+use hansard_node::{HistoryStore, NodeConfig};
 use hansard_storage::{KeyFile, KeySource};
 
 use super::catalog::{Catalog, RestorePoint};
@@ -23,6 +23,8 @@ pub struct Drill<'a> {
     /// The directory for the temporary copy. The default is that of the system.
     pub scratch: Option<PathBuf>,
     pub cluster_key: Option<PathBuf>,
+    /// The stores of archived history, if the cluster has any.
+    pub history: Option<Arc<dyn HistoryStore>>,
     pub checksums_only: bool,
     /// The part whose shards are verified.
     pub part: Part,
@@ -99,7 +101,11 @@ pub async fn run(drill: Drill<'_>) -> Result<Verified> {
         keys => keys.with_context(|| format!("backup {} is encrypted, so it needs the nodes' key file", target.id))?,
     };
     let folder = scratch::folder(&drill.scratch.clone().unwrap_or_else(std::env::temp_dir))?;
-    let config = NodeConfig { keys: keys.map(Arc::new), ..NodeConfig::new("verify", "verify", &folder) };
+    let config = NodeConfig {
+        keys: keys.map(Arc::new),
+        history: drill.history.clone(),
+        ..NodeConfig::new("verify", "verify", &folder)
+    };
     let verified = restore::verify(&catalog, &point, &config, &|view| drill.shards_in(view)).await;
     // The directory is empty now, unless another verification is using it.
     let _ = std::fs::remove_dir(&folder);

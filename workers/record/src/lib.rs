@@ -3,6 +3,7 @@
 //! A worker implements [`Worker`], and [`run`] gives it every shard's entries in order, each once, across changes of
 //! leaders, replicas and placement. The cluster stores the worker's progress as its cursor.
 
+mod archive;
 mod backup;
 mod error;
 mod export;

@@ -11,6 +11,7 @@
 
 mod access;
 mod antivirus;
+mod archive;
 mod audit;
 mod audit_events;
 mod backup;

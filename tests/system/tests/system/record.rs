@@ -144,7 +144,7 @@ async fn room_export_is_complete_or_reports_the_missing_room() {
 }
 
 /// Returns an audit log client that authenticates with the named certificate.
-fn record_for(cluster: &Cluster, certificate: &str) -> Record {
+pub fn record_for(cluster: &Cluster, certificate: &str) -> Record {
     let dev = cluster.data().join("dev");
     let file = |end: &str| dev.join(format!("{certificate}.{end}"));
     let config = RecordConfig {
