@@ -115,7 +115,7 @@ fn handover(Participant { user, account, .. }: &Participant, earlier: &Earlier) 
 pub(super) struct Preview {
     pub(super) changes: Vec<AccessChange>,
     pub(super) refusals: Vec<ExpectedRefusal>,
-    /// The ids of the conversations that already have a room.
+    /// The ids of the rooms that the conversations already have.
     pub(super) imported: HashSet<String>,
     /// Whether the cluster's release cannot predict refusals.
     pub(super) is_unsupported: bool,
@@ -197,7 +197,7 @@ impl Context<'_> {
             );
         }
         let Some(existing) = existing else { return Ok(found) };
-        found.imported.insert(conversation.id.clone());
+        found.imported.insert(existing.room.clone());
         added.retain(|person| refusals.members.iter().all(|(refused, _)| refused != person));
         let (was_public, is_public) =
             (existing.visibility() == Visibility::Public, request.visibility() == Visibility::Public);

@@ -117,18 +117,12 @@ pub async fn run(client: Option<&Client>, input: &Input, write_map: Option<&Path
             access_changes.extend(preview.changes);
             (expected_refusals, imported) = (Some(preview.refusals), preview.imported);
         }
-        let (public, joined) =
-            (room_names(client, RoomFilter::Public).await?, room_names(client, RoomFilter::Joined).await?);
+        let public = room_names(client, RoomFilter::Public, &imported).await?;
+        let joined = room_names(client, RoomFilter::Joined, &imported).await?;
         let channels =
             survey.rooms.iter().map(|room| &room.conversation).filter(|it| it.kind != ConversationKind::Direct);
         let is_in_use = |name: &String| [&public, &joined].iter().any(|names| names.contains(&name.to_lowercase()));
-        existing_names = Some(
-            channels
-                .filter(|it| !imported.contains(&it.id))
-                .map(|channel| channel.name.clone())
-                .filter(is_in_use)
-                .collect(),
-        );
+        existing_names = Some(channels.map(|channel| channel.name.clone()).filter(is_in_use).collect());
     }
     if let (Some(mapping), Some(path)) = (&mapping, write_map) {
         mapping.write(path)?;
@@ -176,11 +170,11 @@ fn users(survey: &Survey, mapping: &Mapping, matched: bool) -> Vec<UserFinding> 
 }
 
 /// Returns the names of rooms, in lower case.
-async fn room_names(client: &Client, filter: RoomFilter) -> Result<HashSet<String>> {
+async fn room_names(client: &Client, filter: RoomFilter, except: &HashSet<String>) -> Result<HashSet<String>> {
     let rooms = pages::all(async |size, token| {
         client.list_rooms(filter, size, token).await.map(|page| (page.rooms, page.next_page_token))
     });
-    Ok(rooms.await?.iter().map(|room| room.name.to_lowercase()).collect())
+    Ok(rooms.await?.iter().filter(|room| !except.contains(&room.id)).map(|room| room.name.to_lowercase()).collect())
 }
 
 fn estimate_s(survey: &Survey) -> u64 {

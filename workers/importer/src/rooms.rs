@@ -49,10 +49,7 @@ pub(super) fn request(room: &Activity, accounts: &Accounts, now_us: i64) -> Impo
     let mut members: BTreeMap<&str, ImportedMember> = BTreeMap::new();
     let mut joined: Vec<&Account> = conversation.members.iter().filter_map(|id| accounts.get(id)).collect();
     // Slack may export an archived channel without members, and the first visitor would own its room.
-    if conversation.is_archived
-        && conversation.kind == ConversationKind::Public
-        && joined.iter().all(|account| account.role == Role::Unspecified)
-    {
+    if conversation.kind == ConversationKind::Public && !lists_members(conversation) {
         let authors = room.authors.iter().chain(&conversation.creator).filter_map(|id| accounts.get(id));
         joined.extend(authors.filter(|account| account.role == Role::Member));
     }
@@ -213,6 +210,7 @@ mod tests {
         let none = Role::Unspecified;
         assert_eq!(roles(&plan_with(ConversationKind::Public, "", "", "ag", true)), [("g", none), ("a", Role::Member)]);
         assert_eq!(roles(&plan_with(ConversationKind::Private, "", "", "a", true)), [("a", none)]);
+        assert_eq!(roles(&plan_with(ConversationKind::Public, "x", "", "a", true)), [("a", none)]);
     }
 
     #[test]
