@@ -188,6 +188,9 @@ fn user_who_may_not_see_a_message_causes_no_fetch() {
     let reply = Action::Reply { room: ROOM, target: 3 };
     assert!(read::facts(&replica.offline(), CID, &reply).is_ok());
     assert_eq!(replica.run(CID, reply, &Content::text("x")), Err(Refusal::RoomUnknown));
+    let redact = Action::RedactMessage { room: ROOM, target: 3 };
+    assert!(read::facts(&replica.offline(), CID, &redact).is_ok());
+    assert_eq!(replica.run(CID, redact, &Content::default()), Err(Refusal::RoomUnknown));
     assert_eq!(
         replica.run(ANN, Action::Invite { room: ROOM, person: CID, role: Role::Member }, &Content::default()),
         Ok(8)

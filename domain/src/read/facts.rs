@@ -13,6 +13,17 @@ use crate::store::rows::{Rows, Table};
 
 /// Loads the room, members and target message that the rules need to authorise `action`.
 pub fn facts<R: Rows>(rows: &R, actor: PersonId, action: &Action) -> Result<LoadedFacts, R::Error> {
+    load(rows, actor, action, false)
+}
+
+/// Like [`facts`]. With `redacts`, it also loads the target for an operator who is not a member. Loading it for any
+/// other user could fetch an archived page, and a failure to do so would reveal that the room exists.
+pub(super) fn load<R: Rows>(
+    rows: &R,
+    actor: PersonId,
+    action: &Action,
+    redacts: bool,
+) -> Result<LoadedFacts, R::Error> {
     let Some(room) = action.room().filter(|_| !matches!(action, Action::Refused { .. })) else {
         return Ok(LoadedFacts::default());
     };
@@ -21,7 +32,7 @@ pub fn facts<R: Rows>(rows: &R, actor: PersonId, action: &Action) -> Result<Load
         None => None,
     };
     let member = super::member(rows, room, actor)?;
-    let target = match action.target().filter(|_| may_reach_target(action, member.as_ref(), true)) {
+    let target = match action.target().filter(|_| may_reach_target(action, member.as_ref(), redacts)) {
         Some(seq) => super::event(rows, room, seq)?.as_ref().map(target_of),
         None => None,
     };

@@ -111,8 +111,8 @@ impl<R: Rows> Survivor<'_, R> {
             Err(plan) => return Ok(plan),
         };
         // A refusal in the log would be final. This check lets a later run succeed, once the cause is fixed.
-        let facts = super::facts(self.rows, header.actor, &action)?;
         let redacts = header.rule == RuleId::OperatorsRedact.number();
+        let facts = super::facts::load(self.rows, header.actor, &action, redacts)?;
         Ok(match authorize(header.actor, &action, &Facts { level: NEWEST, redacts, ..facts.facts() }) {
             Ok(_) => Plan::Propose(request, action, Box::new(marked(lost, content))),
             Err(Refusal::TargetRedacted) if !header.kind.is_message() => Plan::Present,
