@@ -17,7 +17,7 @@ export interface Fault {
 /** The codes for an unknown outcome. The request is retried with the same id. */
 export const UNKNOWN_OUTCOME = new Set([1, 2, 4, 10, 13, 14]);
 /** Refusals that shards do not store, and that therefore say nothing about an earlier attempt. */
-export const UNSTORED = /^(LEVEL_TOO_LOW|NOT_FOUNDED|ROOM_CLOSED|TOO_MANY_TODAY)$/;
+export const UNSTORED = /^(HISTORY_UNAVAILABLE|LEVEL_TOO_LOW|NOT_FOUNDED|ROOM_CLOSED|TOO_MANY_TODAY)$/;
 export const UNAVAILABLE = 14;
 const RESOURCE_EXHAUSTED = 8;
 export const PERMISSION_DENIED = 7;

@@ -1,0 +1,1 @@
+export{v as save}from"./common-B8zQUQ8R.js";

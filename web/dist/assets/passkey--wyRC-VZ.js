@@ -1,1 +1,0 @@
-export{n as signInByPasskey}from"./common-Dyl1tj5Y.js";
