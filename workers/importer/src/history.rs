@@ -62,7 +62,7 @@ impl History {
         stored.filter(|it| !it.removed).map(|it| it.file_bytes.len()).sum()
     }
 
-    /// Returns those of a message's files that the room lacks, although it shows the message. Files are told apart by
+    /// Returns those of a message's files that the room lacks, although it shows the message. Files are identified by
     /// their sizes, so if one of several files of the same size is missing, all of them are returned.
     pub(super) fn missing_files(&self, item: &ImportItem, files: &[File]) -> Vec<File> {
         let stored = self.by_source.get(&item.source_id).map_or(&[][..], Vec::as_slice);

@@ -62,7 +62,7 @@ impl Import<'_> {
         }
         let draft = Draft { person: Some(self.actor.person()), ..Draft::default() };
         let done = add_entry(stage, &self.allowed, Kind::Removed, self.room, draft);
-        // Whoever may join a public room may still do so.
+        // A user who may join a public room may still do so.
         let is_public = stage.room_mut(self.room).visibility == Visibility::Public;
         leave::end_membership(stage, self.room, self.actor, !is_public);
         let (member, mut before) = (stage.member_mut(self.actor), Vec::new());

@@ -3,7 +3,6 @@
 //! A *stand-in* is a locked account, or one that awaits its first sign-in. Its entries keep their actor. Like a bot, it
 //! is indexed under its successor, whose holds, scopes and retention rules then cover it.
 
-use super::{ImportedUser, MAX_EXPORT_ID_BYTES, expected_account_id, is_line, locked_account_id, writable};
 use crate::base::ids::PersonId;
 use crate::base::kind::Kind;
 use crate::base::refusal::Refusal;
@@ -11,6 +10,9 @@ use crate::meta::context::{Checked, Cx};
 use crate::meta::model::account::Account;
 use crate::meta::model::attributes::{Attribute, Attributes};
 use crate::meta::model::encoding::{decode, encode};
+use crate::meta::model::import::{
+    ImportedUser, MAX_EXPORT_ID_BYTES, Manifest, expected_account_id, is_line, locked_account_id,
+};
 use crate::meta::rows::audit_keys::{key, row_kind};
 use crate::meta::rows::encoding::get;
 use crate::meta::rows::{account_index, audit, bots, users};
@@ -50,11 +52,12 @@ fn is_expected(person: PersonId, Account { attributes, .. }: &Account) -> bool {
     attributes.has(Attribute::Awaited) && expected_account_id(attributes.text(Attribute::Email)) == person
 }
 
-pub(super) fn apply(cx: &mut Cx<'_, '_>, number: u64, (user, person): (PersonId, PersonId), slack_id: &str) -> Checked {
-    let manifest = match writable(cx, number)? {
-        Ok(import) => import.manifest,
-        Err(refusal) => return Ok(Err(refusal)),
-    };
+pub(super) fn apply(
+    cx: &mut Cx<'_, '_>,
+    manifest: &Manifest,
+    (user, person): (PersonId, PersonId),
+    slack_id: &str,
+) -> Checked {
     let is_own_id = || user == locked_account_id("slack", &manifest.workspace, slack_id);
     if !(slack_id.is_empty() || is_line(slack_id, MAX_EXPORT_ID_BYTES) && is_own_id()) {
         return Ok(Err(Refusal::InvalidContent));

@@ -115,9 +115,10 @@ pub(in crate::meta) fn apply(cx: &mut Cx<'_, '_>, action: &ImportAction) -> Chec
         ImportAction::Request { manifest } => request(cx, manifest),
         ImportAction::End { number, cancel, imported, omitted } => end(cx, *number, *cancel, imported, omitted),
         ImportAction::AddUser { number, person, source_id, name } => add_user(cx, *number, *person, source_id, name),
-        ImportAction::MatchUser { number, imported_user, person, slack_id } => {
-            matches::apply(cx, *number, (*imported_user, *person), slack_id)
-        }
+        ImportAction::MatchUser { number, imported_user, person, slack_id } => match writable(cx, *number)? {
+            Ok(import) => matches::apply(cx, &import.manifest, (*imported_user, *person), slack_id),
+            Err(refusal) => Ok(Err(refusal)),
+        },
     }
 }
 

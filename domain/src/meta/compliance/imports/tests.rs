@@ -302,6 +302,7 @@ fn locked_account_is_handed_over_only_within_an_approved_import_and_can_be_taken
     world.ok(OLGA, OPERATE, adding("U1"));
     world.ok(OLGA, OPERATE, adding("U2"));
     world.level = crate::level::IMPORT_REPAIRS;
+    world.run(PersonId::SYSTEM, 0, MetaAction::RaiseLevel(world.level));
     assert_eq!(world.refused(BEN, OPERATE, matching("U1", BEN)), Refusal::ImportNotApproved);
     assert_eq!(world.refused(OLGA, OPERATE, matching("U1", locked("U2"))), Refusal::ImportedAccount);
     let holders = |world: &World| [ANN, CID].map(|person| handed_to(&world.rows, person).unwrap().len());

@@ -48,7 +48,7 @@ impl ShardHandle {
             return Ok(Some(step));
         }
         let is_in_use = read::room_state(&self.rows(), room).map_err(unreadable)?.is_some_and(|it| it.messages > 0);
-        // Without these members, nobody could read what users have written.
+        // Without these members, no user could read what users have written.
         step.keeps_members = is_in_use && found.is_creator;
         if !step.keeps_members {
             step.removed_members = self.withdraw_members(import, room).await?;
@@ -134,7 +134,7 @@ impl ShardHandle {
         }
     }
 
-    /// Takes a room off all lists if it has no members, or if it is a DM with an account that nobody can use.
+    /// Takes a room off all lists if it has no members, or if it is a DM with an account that no user can use.
     pub(super) async fn unlist_if_unreachable(&self, room: RoomId) -> Result<(), ProposeError> {
         let Some(state) = read::room_state(&self.rows(), room).map_err(unreadable)? else { return Ok(()) };
         let mut is_unreachable = state.pair.is_none() && state.members == 0;

@@ -1,4 +1,4 @@
-//! Generated pairs of exports: after a cut-over, nobody reads or owns what they could not in the source, nobody lacks
+//! Generated pairs of exports: after a migration, no user reads or owns what they could not in the source, none lacks
 //! what they could read, and `check` has predicted every refusal and removal.
 
 use std::collections::BTreeSet;
@@ -48,7 +48,7 @@ struct Export {
     conversations: Vec<Conversation>,
     /// The user whom `--map` leaves without an account, if it is a valid position.
     unmatched: usize,
-    /// Items are told apart by their times, and the workspaces share their direct messages.
+    /// Items are identified by their times, and the workspaces share their direct messages.
     start_s: i64,
 }
 
