@@ -100,7 +100,7 @@ lint: deps-test ## Check formatting, types, lints, licences, manifests, the manu
 gen: deps ## Regenerate the reference pages of the manual, the OpenAPI description and the Helm chart
 	@$(ENV) && HANSARD_GEN=1 scripts/cargo.sh test --test protocol_doc
 	@scripts/deps.sh sdk && scripts/openapi/generate.py
-	@$(ENV) && HANSARD_GEN=1 scripts/cargo.sh test --bin hansard up_to_date
+	@$(ENV) && HANSARD_GEN=1 scripts/cargo.sh test --lib --bin hansard up_to_date
 	@deploy/helm/render.sh
 
 docs: deps ## Render the manual, with the generated command reference, as a searchable site into target/docs
