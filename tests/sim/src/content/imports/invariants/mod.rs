@@ -70,10 +70,14 @@ fn import_approved(notes: &Notes, evidence: &Evidence) -> Vec<String> {
     let mut violations = notes.trespasses.clone();
     for (id, room) in &evidence.rooms {
         // An approval may expire before the importer learns a room's id.
-        let is_known = notes.rooms.values().any(|room| room.id == *id || room.id.is_empty())
-            || notes.repaired_room.as_ref().is_some_and(|room| room == id || room.is_empty());
-        let is_forbidden =
-            |entry: &&Stored| entry.origin.is_some_and(|it| !is_known || !notes.approved.contains(&it.import));
+        let is_repaired = notes.repaired_room.as_ref().is_some_and(|room| room == id || room.is_empty());
+        let is_known = is_repaired || notes.rooms.values().any(|room| room.id == *id || room.id.is_empty());
+        // A withdrawal erases an entry's content, which includes the number of its import.
+        let is_withdrawn = |entry: &Stored, import: u64| is_repaired && import == 0 && entry.text.is_empty();
+        let is_forbidden = |entry: &&Stored| {
+            let is_approved = |import: u64| notes.approved.contains(&import) || is_withdrawn(entry, import);
+            entry.origin.is_some_and(|it| !is_known || !is_approved(it.import))
+        };
         violations.extend(room.entries.iter().find(is_forbidden).map(|entry| format!("room {id} has {entry:?}")));
     }
     violations
