@@ -12,6 +12,8 @@ use crate::figures::{Figure, Figures};
 pub(crate) fn count() -> Result<Figures> {
     let directory = tempfile::tempdir()?;
     let mut command = Command::new("valgrind");
+    // Allows one heap for each workload, on any number of processors.
+    command.env("MALLOC_ARENA_MAX", "1000");
     command.args(["--quiet", "--tool=callgrind", "--collect-atstart=no"]);
     command.arg("--toggle-collect=hansard_instructions::workload::counted*");
     command.arg("--dump-before=hansard_instructions::workload::written_down*");
