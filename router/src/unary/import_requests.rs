@@ -168,7 +168,12 @@ fn explain_limit(fault: Fault, text: String) -> Fault {
 
 /// Returns the manifest of an import that the caller may run. `meta` checks this again for each command.
 async fn approved_manifest(cx: &Cx<'_>, number: u64) -> Result<v1::ImportManifest, Fault> {
-    let import = read_import(cx, number).await?;
+    let import = read_import(cx, number).await;
+    // An isolated office answers from its own replica of `meta`, which may lack the approval or the import's end.
+    if cx.edge.directory().isolation().is_some() {
+        return Err(Fault::Router(status::office_isolated(cx.edge.upstream.site())));
+    }
+    let import = import?;
     let refusal = match import.state() {
         v1::ImportState::Approved if import.requested_by == cx.who.person.to_string() => {
             return import.manifest.ok_or_else(unexpected_response);
