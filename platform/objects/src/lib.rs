@@ -97,6 +97,11 @@ impl Objects {
         Self::open_with(location, credentials, true)
     }
 
+    /// Uses a store that the caller provides, such as a simulated one.
+    pub fn with_store(location: &Location, store: Arc<dyn ObjectStore>) -> Self {
+        Self { store, prefix: Path::default(), location_text: location.to_string(), failures: Arc::default() }
+    }
+
     fn open_with(
         location: &Location,
         credentials: impl FnOnce() -> Result<Credentials, ObjectsError>,

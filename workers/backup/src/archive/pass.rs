@@ -11,6 +11,7 @@ use hansard_domain::archive::{ArchiveChange, Location, ObjectId, PageKey, PageRo
 use hansard_domain::part::Part;
 use hansard_record::{Record, ShardInfo};
 use hansard_runtime::OsEntropy;
+use tokio::runtime::{Handle, RuntimeFlavor};
 use tokio::task::spawn_blocking;
 
 use super::format;
@@ -58,6 +59,11 @@ impl Archiver {
              --history-store-is-redundant if it keeps several copies itself"
         );
         Ok(Self { target: Some((age, HistoryStores::new(stores)?)), part })
+    }
+
+    /// Archives the history that is older than `age` into stores that the caller has checked.
+    pub fn with_stores(age: Duration, stores: HistoryStores, part: Part) -> Self {
+        Self { target: Some((age, stores)), part }
     }
 
     /// Runs a pass at an interval. Failures are logged, and the next pass retries.
@@ -131,7 +137,10 @@ async fn archive(record: &Record, stores: &HistoryStores, shard: ShardId, age: D
 /// Stores pages as one object, and then lets the nodes drop their rows.
 async fn archive_object(record: &Record, stores: &HistoryStores, shard: ShardId, pages: Vec<Bytes>) -> Result<()> {
     let to_pack = pages.clone();
-    let (object, addresses) = spawn_blocking(move || format::pack(shard, &to_pack, &OsEntropy)).await??;
+    let pack = move || format::pack(shard, &to_pack, &OsEntropy);
+    // A simulation has one thread, and must stay deterministic.
+    let is_inline = Handle::current().runtime_flavor() == RuntimeFlavor::CurrentThread;
+    let (object, addresses) = if is_inline { pack()? } else { spawn_blocking(pack).await?? };
     let name = &addresses[0].object;
     let register = ArchiveChange::Register { name: name.clone(), size: object.len() as u64 };
     ensure!(record.change_archive(shard, name, &register).await? > 0, "the shard did not register {name}");

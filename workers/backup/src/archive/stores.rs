@@ -52,6 +52,12 @@ impl HistoryStores {
         Ok(Self { stores, preferred: AtomicUsize::new(0) })
     }
 
+    /// Uses stores that are already open, such as simulated ones.
+    pub fn opened(stores: Vec<(Location, Objects)>) -> Self {
+        let stores = stores.into_iter().map(|(location, objects)| Store { location, objects: objects.into() });
+        Self { stores: stores.collect(), preferred: AtomicUsize::new(0) }
+    }
+
     /// Writes an object to every store. Succeeds only if every store then returns it, with exactly the given pages.
     pub(super) async fn upload(&self, object: &Bytes, addresses: &[PageAddress], pages: &[Bytes]) -> Result<()> {
         let Some(first) = addresses.first() else { return Ok(()) };
