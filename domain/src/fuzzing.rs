@@ -121,7 +121,7 @@ pub fn row(table: Table, key: &[u8], bytes: &Bytes) -> Result<Vec<u8>, CodecErro
             Some(ImportKey::REVOKED) => row(Table::Member, key, bytes)?,
             _ => SeqRow::decode(bytes)?.encode(),
         },
-        Table::Page => Page::decode(key, bytes)?.encode(),
+        Table::Page => Page::decode_with_outline(key, bytes).map(|(page, outline)| page.encode(&outline))?,
         Table::Object => Object::decode(key, bytes)?.encode(),
         Table::Review => ReviewItem::decode(bytes)?.encode(),
         Table::OfficeState => OfficeState::decode(bytes)?.encode(),

@@ -145,7 +145,11 @@ impl Archive<'_, '_> {
                 self.rows.put(*table, key, None);
             }
         }
-        self.rows.put(Table::Page, &id.encode(), Some(page.encode().into()));
+        let outline = match id.kind {
+            PageKind::Room(room) => crate::read::outline(self.rows, room, &entries)?,
+            PageKind::Record | PageKind::Leaves => Vec::new(),
+        };
+        self.rows.put(Table::Page, &id.encode(), Some(page.encode(&outline).into()));
         object.live_pages += 1;
         object.live_bytes = object.live_bytes.saturating_add(location.len);
         self.put(object);
@@ -161,6 +165,7 @@ impl Archive<'_, '_> {
         let numbers = || page.rows().iter().map(|(_, key, _)| keys::last_seq(key));
         let (first, last) = match id.kind {
             PageKind::Room(_) if entries.iter().any(|(_, row)| row.index >= hashed) => return false,
+            PageKind::Room(_) if entries.windows(2).any(|pair| pair[0].0 + 1 != pair[1].0) => return false,
             PageKind::Room(_) => (entries.first().map(|(seq, _)| *seq), entries.last().map(|(seq, _)| *seq)),
             PageKind::Record if id.last >= hashed => return false,
             PageKind::Record => {

@@ -2,6 +2,7 @@
 
 use crate::base::ids::RoomId;
 use crate::store::keys;
+use crate::store::page_outline::Counted;
 use crate::store::pages::{Object, ObjectId, Page, PageId, PageKind};
 use crate::store::rows::{Rows, Table, expect_intact};
 
@@ -53,9 +54,26 @@ pub(crate) fn next<R: Rows>(rows: &R, kind: PageKind, from: u64) -> Result<Optio
     Ok(found)
 }
 
-/// Returns the page that holds a room's seq, if it is archived.
-pub(crate) fn around<R: Rows>(rows: &R, room: RoomId, seq: u64) -> Result<Option<Page>, R::Error> {
-    Ok(next(rows, PageKind::Room(room), seq)?.filter(|page| page.first <= seq))
+/// Returns a room's first page that ends at or after the seq `from`, with the outline of its entries.
+pub(crate) fn next_outline<R: Rows>(
+    rows: &R,
+    room: RoomId,
+    from: u64,
+) -> Result<Option<(Page, Vec<Counted>)>, R::Error> {
+    let (key, mut found) = (|last| PageId { kind: PageKind::Room(room), last }.encode(), None);
+    rows.scan(Table::Page, &key(from), &key(u64::MAX), false, &mut |key, value| {
+        found = Some(expect_intact(Page::decode_with_outline(key, value), Table::Page));
+        false
+    })?;
+    Ok(found)
+}
+
+/// Whether an entry is deleted, erased or missing. This needs no page.
+pub(crate) fn is_hidden<R: Rows>(rows: &R, room: RoomId, seq: u64) -> Result<bool, R::Error> {
+    Ok(match next_outline(rows, room, seq)?.filter(|(page, _)| page.first <= seq) {
+        Some((page, outline)) => outline[(seq - page.first) as usize].is_hidden(),
+        None => super::events::event(rows, room, seq)?.is_none_or(|row| row.state.is_hidden()),
+    })
 }
 
 /// Returns a room's last page that ends below `seq`.

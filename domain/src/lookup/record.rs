@@ -13,8 +13,8 @@ use crate::base::wire::{CodecError, Reader, Write};
 use crate::crypto::envelope::{Body, Commitment, Envelope, Salt};
 use crate::crypto::tree::Hash;
 use crate::limits::{MAX_LEAF_BYTES, MAX_META_BYTES, MAX_PAGE, MAX_PAGE_BYTES};
-use crate::lookup::events;
 use crate::lookup::leaf::Leaf;
+use crate::lookup::{events, pages};
 use crate::model::cursor::Cursor;
 use crate::store::keys;
 use crate::store::rows::{Rows, Table, expect_intact};
@@ -227,7 +227,7 @@ impl<R: Rows> Blocks<'_, R> {
     /// not update their rows.
     fn is_edit_of_deleted(&self, room: RoomId, row: &EventRow) -> Result<bool, R::Error> {
         let Some(target) = row.target.filter(|_| row.kind.is_part_of_target()) else { return Ok(false) };
-        Ok(events::event(self.rows, room, target)?.is_none_or(|row| row.state.is_hidden()))
+        pages::is_hidden(self.rows, room, target)
     }
 }
 

@@ -300,12 +300,39 @@ fn request_ids_are_deleted_only_after_90_days() {
     }
 }
 
+// Promise counts-are-right.
 #[test]
-fn unread_count_with_an_archived_mark_needs_no_page() {
-    for (mark, messages) in [(5, 2), (6, 1), (7, 0)] {
-        let mut replica = archived();
-        assert_eq!(replica.run(BOB, Action::MarkRead { room: ROOM, seq: mark }, &Content::default()), Ok(mark));
-        assert_eq!(read::unread(&replica.offline(), BOB, &[ROOM]).map(|counts| counts[0].messages), Ok(messages));
+fn unread_counts_need_no_page_and_exclude_own_and_deleted_messages() {
+    let counts = |replica: &Replica, user| {
+        read::unread(&replica.offline(), user, &[ROOM]).map(|counts| (counts[0].messages, counts[0].thread_messages))
+    };
+    let mut replica = aged();
+    assert_eq!(replica.run(ANN, Action::RedactMessage { room: ROOM, target: 6 }, &Content::default()), Ok(8));
+    replica.fill();
+    replica.archive_all();
+    assert_eq!((replica.pages()[0].first, replica.pages()[0].id.last), (3, 7));
+    for (seq, of_ann, of_bob) in [(2, (1, 1), (2, 0)), (3, (1, 1), (1, 0)), (5, (0, 0), (1, 0)), (7, (0, 0), (0, 0))] {
+        for (user, expected) in [(ANN, of_ann), (BOB, of_bob)] {
+            assert_eq!(replica.run(user, Action::MarkRead { room: ROOM, seq }, &Content::default()), Ok(seq));
+            assert_eq!(counts(&replica, user), Ok(expected), "mark {seq}");
+        }
+    }
+}
+
+#[test]
+fn recent_edit_of_an_archived_message_is_read_without_its_page() {
+    for is_deleted in [false, true] {
+        let mut replica = aged();
+        assert_eq!(replica.run(ANN, EDIT, &Content::text("new")), Ok(8));
+        let index = replica.shard.record_size() - 1;
+        if is_deleted {
+            assert_eq!(replica.run(ANN, Action::RedactMessage { room: ROOM, target: 3 }, &Content::default()), Ok(9));
+        }
+        replica.archive(&[PageRows::collect(&replica.rows, PAGE, 3).unwrap().unwrap()]);
+        let page = read::history(&replica.offline(), BOB, ROOM, &HistoryRequest { after: 7, ..HISTORY });
+        assert_eq!(page.map(|page| page.map(|page| page.entries[0].content.is_empty())), Ok(Ok(is_deleted)));
+        let entries = read::record(&replica.offline(), SHARD, index, 1, 1);
+        assert_eq!(entries.map(|entries| entries[0].is_visible()), Ok(!is_deleted));
     }
 }
 
@@ -355,7 +382,7 @@ fn largest_pages_fit_into_a_batch_and_larger_threads_stay_local() {
     let before = replica.rows.clone();
     replica.archive_all();
     let pages = replica.pages();
-    assert!(pages[0].first == 4 && pages.iter().any(|page| page.location.len > 90_000));
+    assert!(pages[0].first == 4 && pages.iter().any(|page| page.location.len > 140_000));
     pages.iter().for_each(|page| replica.recall(page.id));
     assert!(replica.rows.iter().filter(|(table, ..)| *table != Table::Object).eq(before.iter()));
     assert!(

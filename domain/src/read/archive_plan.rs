@@ -17,13 +17,14 @@ use crate::model::row::Row;
 use crate::model::schedule::Schedule;
 use crate::store::keys;
 use crate::store::merged::{MergeError, Merged};
-use crate::store::page_rows::PageRows;
+use crate::store::page_rows::{MAX_ARCHIVED_ROWS, PageRows};
 use crate::store::pages::{PageId, PageKind};
 use crate::store::rows::{Rows, Table, expect_intact};
 
-/// A page is closed at this size of its blocks, so that a read fetches little that it does not need.
-const FULL_BYTES: usize = 64 * 1_024;
-/// A page is also closed at this number of blocks, which leaves room for the other rows of its messages.
+/// A page is closed at this size of its blocks. Smaller pages would leave more `Page` rows on the nodes, and with larger
+/// ones a read would fetch more that it does not need.
+const FULL_BYTES: usize = 128 * 1_024;
+/// A room page is also closed at this number of blocks, which leaves room for the other rows of its messages.
 const FULL_BLOCKS: usize = 1_000;
 /// A step ends after it has read this many bytes, which takes some milliseconds. Each archived block is read twice.
 const STEP_BYTES: usize = 2 << 20;
@@ -114,6 +115,7 @@ impl<R: Rows> Planner<'_, R> {
         let (table, mut blocks, mut bytes) = (kind.tables()[0], Vec::new(), 0);
         let (low, high) = kind.range(table, from, u64::MAX);
         let (mut is_full, end) = (false, self.end);
+        let full_blocks = if table == Table::Event { FULL_BLOCKS } else { MAX_ARCHIVED_ROWS };
         self.rows.scan_local(table, &low, &high, false, &mut |key, value| {
             let (last, value) = (keys::last_seq(key), Bytes::copy_from_slice(value));
             let is_recent = |(_, row): &(u64, EventRow)| row.index >= end;
@@ -122,7 +124,7 @@ impl<R: Rows> Planner<'_, R> {
             }
             bytes += value.len();
             blocks.push((last, value));
-            is_full = bytes >= FULL_BYTES || blocks.len() >= FULL_BLOCKS;
+            is_full = bytes >= FULL_BYTES || blocks.len() >= full_blocks;
             !is_full
         })?;
         self.read_bytes += bytes + SEEK_BYTES;

@@ -11,7 +11,7 @@ use crate::base::ids::{PersonId, RoomId};
 use crate::base::kind::Kind;
 use crate::base::refusal::Refusal;
 use crate::limits::{MAX_PAGE, MAX_PAGE_BYTES};
-use crate::lookup::events;
+use crate::lookup::{events, pages};
 use crate::model::entry::{Entry, Gap, GapReason};
 use crate::model::member::Member;
 use crate::model::visible_ranges::VisibleRanges;
@@ -188,8 +188,7 @@ pub(super) fn hide_edits_of_redacted<R: Rows>(rows: &R, room: RoomId, entries: &
         let hidden = match redacted.get(&target) {
             Some(hidden) => *hidden,
             None => {
-                let row = super::event(rows, room, target)?;
-                let hidden = row.is_none_or(|row| row.state.is_hidden());
+                let hidden = pages::is_hidden(rows, room, target)?;
                 redacted.insert(target, hidden);
                 hidden
             }

@@ -69,6 +69,7 @@ pub use sent::{Sent, SentIn, is_responding, sent};
 pub use stored::{EntryLocation, StoredBlock, each_block};
 pub use subtrees::{root_at, subtrees};
 pub use threads::{ThreadPage, ThreadView, thread};
+pub(crate) use unread::outline;
 pub use unread::{Unread, UnreadBudget, unread, unread_all};
 pub use unread_summary::{UnreadRoom, UnreadSummary, unread_summary};
 

@@ -3,8 +3,11 @@
 //! Each entry stores the number of messages in its room so far, so the difference to the head costs two reads. Author
 //! and redaction are stored only in the entries themselves, so a bounded number of them is scanned.
 //!
-//! No archived page is fetched. Like the messages beyond that bound, all archived messages above a mark count as
-//! unread.
+//! No archived page is fetched, because its `Page` row has an outline of its entries.
+
+use std::cell::LazyCell;
+use std::collections::BTreeMap;
+use std::collections::btree_map::Entry;
 
 use super::mentions;
 use crate::audit_log::event::EventRow;
@@ -18,6 +21,7 @@ use crate::model::room::Room;
 use crate::model::row::{Row, SeqRow};
 use crate::store::keys;
 use crate::store::merged::Local;
+use crate::store::page_outline::{AuthorTag, Counted};
 use crate::store::rows::{Rows, Table};
 
 /// The maximum number of entries that are scanned per room. Beyond them, the user's own and redacted messages count as
@@ -160,10 +164,11 @@ fn messages_through<R: Rows>(rows: &R, room: RoomId, seq: u64) -> Result<u64, R:
     if let Some(row) = super::event(&local, room, seq)? {
         return Ok(row.messages);
     }
-    if let Some(page) = pages::around(rows, room, seq)? {
-        return Ok(page.messages_through(seq));
+    if let Some((page, outline)) = pages::next_outline(rows, room, seq)?.filter(|(page, _)| page.first <= seq) {
+        let messages = (page.first..=seq).zip(outline).filter(|(_, entry)| entry.is_message());
+        return Ok(page.messages_before + messages.count() as u64);
     }
-    let mut messages = pages::before(rows, room, seq)?.map_or(0, |page| page.messages_through(page.id.last));
+    let mut messages = pages::before(rows, room, seq)?.map_or(0, |page| page.messages_before + page.messages);
     events::visit(&local, room, (1, seq), true, &mut |_, row| {
         messages = messages.max(row.messages);
         false
@@ -195,27 +200,81 @@ fn scan<R: Rows>(
         return Ok(ScanCounts::default());
     }
     let (mut found, mut seen) = (0, ScanCounts::default());
-    events::visit(&Local(rows), room, entries, false, &mut |_, row| {
+    visit(rows, person, room, entries, &mut |entry, bytes| {
         left -= 1;
         budget.entries -= 1;
-        budget.bytes = budget.bytes.saturating_sub(row.max_encoded_len());
-        if row.kind.is_message() && !row.is_imported() {
-            let is_unread = counts_as_unread(&row, person);
-            found += 1;
-            seen.excluded += u64::from(!is_unread);
-            seen.replies += u64::from(is_unread && is_only_in_thread(&row));
+        budget.bytes = budget.bytes.saturating_sub(bytes);
+        found += u64::from(entry.is_message());
+        match entry {
+            Counted::NoMessage { .. } => {}
+            Counted::Hidden => seen.excluded += 1,
+            Counted::Shown { is_only_in_thread, .. } => seen.replies += u64::from(is_only_in_thread),
         }
         found < messages && left > 0 && budget.bytes > 0
     })?;
     Ok(seen)
 }
 
-fn is_only_in_thread(message: &EventRow) -> bool {
-    message.kind == Kind::Reply && super::labels::content(message).also_in_room.is_none()
+/// Visits how the entries in `from..=to` count for a user, whose own messages count like hidden ones. `visit` also gets
+/// the number of bytes that were read for the entry.
+fn visit<R: Rows>(
+    rows: &R,
+    person: PersonId,
+    room: RoomId,
+    (mut from, to): (u64, u64),
+    visit: &mut dyn FnMut(Counted, usize) -> bool,
+) -> Result<(), R::Error> {
+    let own_tag = LazyCell::new(|| AuthorTag::of(person));
+    while from <= to {
+        let page = pages::next_outline(rows, room, from)?.filter(|(page, _)| page.first <= to);
+        let (last_local, mut continues) = (page.as_ref().map_or(to, |(page, _)| page.first - 1), true);
+        events::visit(&Local(rows), room, (from, last_local), false, &mut |_, row| {
+            let entry = match counted(&row) {
+                Counted::Shown { .. } if row.actor == person => Counted::Hidden,
+                entry => entry,
+            };
+            continues = visit(entry, row.max_encoded_len());
+            continues
+        })?;
+        let Some((page, outline)) = page.filter(|_| continues) else { break };
+        for (_, entry) in (page.first..=to).zip(outline).filter(|(seq, _)| *seq >= from) {
+            let is_own = matches!(entry, Counted::Shown { author: Some(author), .. } if author == *own_tag);
+            if !visit(if is_own { Counted::Hidden } else { entry }, 0) {
+                return Ok(());
+            }
+        }
+        from = page.id.last + 1;
+    }
+    Ok(())
 }
 
-fn counts_as_unread(message: &EventRow, person: PersonId) -> bool {
-    message.actor != person && !message.state.is_hidden()
+/// Returns how an entry counts for everyone but its author.
+fn counted(row: &EventRow) -> Counted {
+    if !row.kind.is_message() || row.is_imported() {
+        return Counted::NoMessage { is_hidden: row.state.is_hidden() };
+    }
+    if row.state.is_hidden() {
+        return Counted::Hidden;
+    }
+    let is_only_in_thread = row.kind == Kind::Reply && super::labels::content(row).also_in_room.is_none();
+    Counted::Shown { author: None, is_only_in_thread }
+}
+
+/// Returns the outline of a room's entries that are about to be archived.
+pub(crate) fn outline<R: Rows>(rows: &R, room: RoomId, entries: &[(u64, EventRow)]) -> Result<Vec<Counted>, R::Error> {
+    let mut marks = BTreeMap::new();
+    let outline = entries.iter().map(|(seq, row)| {
+        let mut entry = counted(row);
+        if let Counted::Shown { author, .. } = &mut entry {
+            let (mark, tag) = match marks.entry(row.actor) {
+                Entry::Occupied(known) => *known.get(),
+                Entry::Vacant(new) => *new.insert((mark::of(rows, row.actor, room)?, AuthorTag::of(row.actor))),
+            };
+            *author = (mark < *seq).then_some(tag);
+        }
+        Ok(entry)
+    });
+    outline.collect()
 }
 
 #[cfg(test)]

@@ -6,6 +6,7 @@ pub(crate) mod dyn_rows;
 pub(crate) mod keys;
 pub(crate) mod merged;
 pub(crate) mod overlay;
+pub(crate) mod page_outline;
 pub(crate) mod page_rows;
 pub(crate) mod pages;
 pub mod rows;

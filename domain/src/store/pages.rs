@@ -6,6 +6,7 @@ use crate::base::ids::RoomId;
 use crate::base::wire::{CodecError, Reader, Write};
 use crate::crypto::hash::{Hash, sha256};
 use crate::store::keys;
+use crate::store::page_outline::{self, Counted};
 use crate::store::rows::Table;
 
 const VERSION: u8 = 1;
@@ -170,7 +171,7 @@ impl Location {
     }
 }
 
-/// A row of [`Table::Page`]. The times and counts are 0 unless the page is of a room.
+/// A row of [`Table::Page`], without the outline of its entries. The times and counts are 0 unless the page is of a room.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct Page {
     pub id: PageId,
@@ -193,37 +194,50 @@ pub struct Page {
 }
 
 impl Page {
-    pub fn encode(&self) -> Vec<u8> {
+    /// Encodes the row. `outline` has an item for each seq of a room page.
+    pub(crate) fn encode(&self, outline: &[Counted]) -> Vec<u8> {
         let mut out = vec![VERSION];
         out.put_varint(self.first);
         out.put_array(&self.hash);
         out.put_array(&self.object.0);
         self.location.encode_to(&mut out);
         if let PageKind::Room(_) = self.id.kind {
-            [self.first_us, self.last_us, self.written_us].into_iter().for_each(|time_us| out.put_i64(time_us));
+            out.put_i64(self.first_us);
+            out.put_varint(self.last_us.wrapping_sub(self.first_us).cast_unsigned());
+            out.put_varint(self.first_us.wrapping_sub(self.written_us).cast_unsigned());
             out.put_varint(self.messages_before);
             out.put_varint(self.messages);
+            page_outline::encode_to(outline, &mut out);
         }
         out
     }
 
     pub fn decode(key: &[u8], value: &[u8]) -> Result<Self, CodecError> {
-        let (id, mut r) = (PageId::decode(key)?, Reader::new(value, "page row"));
-        r.version(VERSION)?;
-        let (first, hash, object) = (id.read_first(&mut r)?, r.array()?, ObjectId(r.array()?));
-        let location = Location::read(&mut r)?;
-        let (first_us, last_us, written_us, messages_before, messages) = match id.kind {
-            PageKind::Room(_) => (r.i64()?, r.i64()?, r.i64()?, r.varint()?, r.varint()?),
-            PageKind::Record | PageKind::Leaves => Default::default(),
-        };
-        r.end()?;
-        Ok(Self { id, first, hash, object, location, first_us, last_us, written_us, messages_before, messages })
+        Self::read(key, &mut Reader::new(value, "page row"))
     }
 
-    /// Returns the room's number of messages up to a seq in the page. It is too low by at most the number of later
-    /// entries in the page that are not messages.
-    pub(crate) fn messages_through(&self, seq: u64) -> u64 {
-        self.messages_before + self.messages.saturating_sub(self.id.last - seq)
+    pub(crate) fn decode_with_outline(key: &[u8], value: &[u8]) -> Result<(Self, Vec<Counted>), CodecError> {
+        let mut r = Reader::new(value, "page row");
+        let page = Self::read(key, &mut r)?;
+        let outline = match page.id.kind {
+            PageKind::Room(_) => page_outline::read(&mut r, (page.id.last - page.first).saturating_add(1))?,
+            PageKind::Record | PageKind::Leaves => Vec::new(),
+        };
+        r.end().map(|()| (page, outline))
+    }
+
+    fn read(key: &[u8], r: &mut Reader<'_>) -> Result<Self, CodecError> {
+        let id = PageId::decode(key)?;
+        r.version(VERSION)?;
+        let (first, hash, object) = (id.read_first(r)?, r.array()?, ObjectId(r.array()?));
+        let location = Location::read(r)?;
+        let (first_us, span_us, imported_age_us, messages_before, messages) = match id.kind {
+            PageKind::Room(_) => (r.i64()?, r.varint()?, r.varint()?, r.varint()?, r.varint()?),
+            PageKind::Record | PageKind::Leaves => Default::default(),
+        };
+        let last_us = first_us.wrapping_add_unsigned(span_us);
+        let written_us = first_us.wrapping_sub_unsigned(imported_age_us);
+        Ok(Self { id, first, hash, object, location, first_us, last_us, written_us, messages_before, messages })
     }
 }
 

@@ -6,7 +6,7 @@ use proptest::prelude::*;
 use proptest::sample::Index;
 
 use super::fixture::{DAY_US, Replica, scan, scan_all};
-use crate::archive::{ArchiveChange, PageKind};
+use crate::archive::ArchiveChange;
 use crate::file::{FileState, Verdict};
 use crate::link_preview::LinkPreview;
 use crate::lookup::events;
@@ -227,25 +227,6 @@ impl Pair {
             assert!(read.is_none() || read == expected, "a missing page is an error, not a gap: {read:?}");
         }
         assert_eq!(local_reads(&offline).ok(), local_reads(model).ok());
-        for user in (0..PEOPLE).map(someone) {
-            let (unread, Ok(exact)) = (read::unread(&offline, user, &[ROOM]), read::unread(model, user, &[ROOM]));
-            let (unread, summary) = (unread.expect("no page is needed"), read::unread_summary(&offline, user));
-            assert!(summary.is_ok() && unread.len() == exact.len());
-            for (unread, exact) in unread.into_iter().zip(exact) {
-                let above = self
-                    .subject
-                    .pages()
-                    .into_iter()
-                    .filter(|it| it.id.kind == PageKind::Room(ROOM) && it.id.last > exact.read);
-                let archived: u64 = above.map(|page| page.messages).sum();
-                assert!(
-                    (exact.messages..=exact.messages + archived).contains(&unread.messages),
-                    "{unread:?} {exact:?}"
-                );
-                let thread_messages = if archived > 0 { exact.thread_messages } else { unread.thread_messages };
-                assert_eq!(read::Unread { messages: exact.messages, thread_messages, ..unread }, exact);
-            }
-        }
     }
 
     /// Replays the log in larger commits, with small caches and restarts.
@@ -312,6 +293,8 @@ fn local_reads<R: Rows>(rows: &R) -> Result<String, R::Error> {
     let mut all = format!("{:?}", (read::root_at(rows, SHARD, size)?, read::current_members(rows, ROOM)?));
     for user in (0..PEOPLE).map(someone) {
         all += &format!("{:?}", read::list_rooms(rows, user, RoomFilter::Joined, None, 100)?);
+        all += &format!("{:?}", read::unread_all(rows, user, None, 100)?);
+        all += &format!("{:?}", read::unread_summary(rows, user)?.rooms);
         all += &format!("{:?}", read::members(rows, user, ROOM, None, 100)?);
         all += &format!("{:?}", read::drafts::drafts(rows, user, None, 100)?);
         all += &format!("{:?}", read::scheduled::scheduled(rows, user, None, 100)?);
