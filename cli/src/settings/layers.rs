@@ -11,8 +11,20 @@ use serde_json::{Map, Value};
 use super::table::Table;
 
 /// Environment variables that belong to other commands, and so are not reported as unknown settings.
-const OTHER_COMMANDS_VARS: [&str; 11] =
-    ["cluster_key", "config", "router", "url", "token", "token_file", "ca", "output", "gen", "files", "site_files"];
+const OTHER_COMMANDS_VARS: [&str; 12] = [
+    "cluster_key",
+    "config",
+    "router",
+    "url",
+    "token",
+    "token_file",
+    "ca",
+    "output",
+    "gen",
+    "files",
+    "site_files",
+    "history_stores",
+];
 
 /// Merges the layers. Flags override the environment, which overrides the file, even if they use different names for a
 /// renamed setting.
@@ -56,6 +68,7 @@ mod tests {
     use crate::settings::digest::DigestSettings;
     use crate::settings::router::RouterSettings;
     use crate::settings::table::Flags;
+    use crate::settings::worker::WorkerSettings;
 
     /// Sets the named settings to 1 in the file, 2 in the environment and 3 by flag, and returns the result as JSON.
     fn load<T: Table + DeserializeOwned + Serialize>(file: &[&str], env: &[&str], flags: &[&str]) -> Result<Value> {
@@ -67,6 +80,12 @@ mod tests {
             command.try_get_matches_from(flags.iter().map(|name| format!("--{}=3", name.replace('_', "-"))))?;
         let settings: T = merge(Some(toml.path()), env, &Flags::<T>::from_arg_matches(&matches)?)?;
         Ok(serde_json::to_value(settings)?)
+    }
+
+    /// The backup worker and its drill share one environment file.
+    #[test]
+    fn worker_accepts_the_history_stores_in_its_environment() {
+        load::<WorkerSettings>(&[], &["history_stores"], &[]).unwrap();
     }
 
     fn check_rename<T: Table + DeserializeOwned + Serialize>(new: &str, old: &str) {
