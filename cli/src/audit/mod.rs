@@ -1,5 +1,6 @@
 //! `hansard audit`: the commands for records officers and auditors.
 
+mod archived_pages;
 mod args;
 mod collect;
 mod compliance;

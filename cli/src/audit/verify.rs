@@ -1,18 +1,22 @@
 //! `hansard audit verify`: detects the kind of the given path, and runs the matching check.
 
+use std::collections::BTreeMap;
 use std::path::PathBuf;
 
 use anyhow::Result;
 use clap::Args;
 use hansard_storage::{KeyFile, KeySource, OfflineStore};
 use hansard_verify::entry_proof::{self, ProvedEntry};
+use hansard_verify::trusted::TrustedState;
 use hansard_verify::{Report, certificate, data_directory, export, tiles, trusted};
 use prost_types::Timestamp;
 use serde_json::{Value, json};
 
+use super::archived_pages::ArchivedPages;
 use crate::exit::{Exit, Failure};
 use crate::output::{Output, print};
 use crate::parse::timestamp::time;
+use crate::settings::node::history_stores;
 
 /// The arguments of `hansard audit verify`.
 #[derive(Debug, Args)]
@@ -39,6 +43,9 @@ pub(crate) struct VerifyArgs {
     /// The cluster key file. Needed to verify an encrypted data directory.
     #[arg(long, env = "HANSARD_CLUSTER_KEY", value_name = "FILE")]
     cluster_key: Option<PathBuf>,
+    /// The nodes' stores of archived history. Needed to verify a data directory in which any history is archived.
+    #[arg(long, env = "HANSARD_HISTORY_STORES", value_name = "PLACE,...", value_delimiter = ',')]
+    history_stores: Vec<String>,
     /// Fail if anything could not be checked, such as absent attachments or signing keys that --known does not confirm.
     #[arg(long)]
     strict: bool,
@@ -72,14 +79,26 @@ pub(super) fn run(args: &VerifyArgs) -> Result<Exit> {
         let keys = args.cluster_key.clone().map(|file| KeyFile(file).keyring()).transpose()?;
         let store = OfflineStore::open(path, keys.as_ref())?
             .ok_or_else(|| Failure::usage(format!("no node has ever run on {shown}")))?;
-        let report = data_directory::check(store.identity().cluster.unwrap_or_default(), store.shards(), &known)?;
-        return show(&report, &shown, args);
+        return show(&check_data_directory(&store, &args.history_stores, &known)?, &shown, args);
     }
     if let Some(report) = tiles::check(path, &known)? {
         return show(&report, &shown, args);
     }
     let what = "is not an export, a witness directory, a node data directory or a file from `hansard audit proof`";
     Err(Failure::usage(format!("{shown} {what}")).into())
+}
+
+/// Verifies the rows of a stopped node, together with their archived pages.
+fn check_data_directory(store: &OfflineStore, locations: &[String], known: &TrustedState) -> Result<Report> {
+    let (stores, mut sources, mut shards) = (history_stores(locations)?, Vec::new(), BTreeMap::new());
+    for (shard, rows) in store.shards() {
+        let pages = ArchivedPages::new(*shard, stores.clone());
+        shards.insert(*shard, rows.clone().with_pages(pages.clone()));
+        sources.push(pages);
+    }
+    let report = data_directory::check(store.identity().cluster.unwrap_or_default(), &shards, known);
+    sources.iter().try_for_each(|pages| pages.check())?;
+    report
 }
 
 /// Prints the report about `path`. Returns the summary as an error if the verification failed.

@@ -19,7 +19,7 @@ pub struct PageAddress {
 }
 
 impl PageAddress {
-    pub(crate) fn new(shard: ShardId, object: &str, location: &Location) -> Self {
+    pub fn new(shard: ShardId, object: &str, location: &Location) -> Self {
         Self { shard, object: object.to_owned(), offset: location.offset, length: location.len, key: location.key.0 }
     }
 }
