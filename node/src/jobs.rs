@@ -18,7 +18,7 @@ use crate::{
     discovery::{bootstrap, cluster_check, peer_probe, readiness},
     incarnations::exchange,
     links::directory,
-    member::{disk_health, leader_contact, verification},
+    member::{archive_status, disk_health, leader_contact, verification},
     meta::{expiry, lease, levels, profile_expiry, time},
     office,
     placement::{balance, controller, failover, hosting, replica_reports},
@@ -259,6 +259,12 @@ const TABLE: &[Row] = &[
         purpose: "verifies the checksums of all stored rows",
         period: |_| Some(verification::PERIOD),
         start: Start::Spawn(|node| Box::pin(async move { verification::run(&node.member).await })),
+    },
+    Row {
+        name: "archive-status",
+        purpose: "measures archived history, and checks that the history stores are readable",
+        period: |_| Some(archive_status::PERIOD),
+        start: Start::Spawn(|node| Box::pin(async move { archive_status::run(&node.member).await })),
     },
     Row {
         name: "failure-detector",

@@ -384,6 +384,7 @@ fn assemble(
         registry,
         disk_pressure: DiskPressure::default(),
         disk_health: Default::default(),
+        archive_status: Default::default(),
         clocks,
         lifecycle,
     };

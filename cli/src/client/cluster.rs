@@ -309,6 +309,7 @@ pub(crate) fn show(output: Output, status: &GetClusterStatusResponse) -> anyhow:
     )?;
     status.survival.iter().flat_map(layout::status_lines).try_for_each(|line| print::line(&line))?;
     shards::status_lines(status).iter().try_for_each(|line| print::line(line))?;
+    super::archive::status_lines(status).iter().try_for_each(|line| print::line(line))?;
     super::links::show(status)
 }
 

@@ -2,7 +2,7 @@
 
 use chrono::Utc;
 use clap::Args;
-use hansard_client::v1::ShardMeasures;
+use hansard_client::v1::{ShardArchive, ShardMeasures};
 use hansard_files::Size;
 use serde_json::{Value, json};
 
@@ -16,6 +16,9 @@ const MIN_RELIABLE_SECONDS: u64 = 7 * 86_400;
 
 /// The size of a search index per entry, in bytes. It was measured for messages; other entries have fewer words.
 const INDEX_BYTES: f64 = 108.0;
+
+/// The bytes that stay on each replica's disk for an archived entry.
+const ARCHIVED_BYTES: f64 = 10.0;
 
 /// The number of bytes that `--price` refers to.
 const GB: f64 = 1e9;
@@ -38,6 +41,9 @@ pub(crate) struct ForecastArgs {
     /// The number of full backups that you keep. Daily backups kept for 30 days make 31.
     #[arg(long, default_value_t = 31, value_name = "NUMBER", value_parser = clap::value_parser!(u32).range(0..=10_000))]
     backups: u32,
+    /// The number of history stores, if history is archived.
+    #[arg(long, default_value_t = 2, value_name = "NUMBER", value_parser = clap::value_parser!(u32).range(1..=100))]
+    archive_copies: u32,
 }
 
 fn parse_price(text: &str) -> Result<f64, String> {
@@ -55,9 +61,20 @@ fn year_entries(shard: &ShardMeasures) -> f64 {
     shard.recent_entries as f64 / shard.recent_seconds.max(1) as f64 * SECONDS_PER_YEAR
 }
 
+/// Returns a shard's archive if it has entries. The shard is then assumed to archive as many entries as it adds.
+fn active_archive(shard: &ShardMeasures) -> Option<ShardArchive> {
+    shard.archive.filter(|archive| archive.entries > 0)
+}
+
 /// Returns the bytes added per year to each replica's disk at the recent rate.
 fn year_bytes(shard: &ShardMeasures) -> f64 {
-    year_entries(shard) * entry_bytes(shard)
+    year_entries(shard) * if active_archive(shard).is_some() { ARCHIVED_BYTES } else { entry_bytes(shard) }
+}
+
+/// Returns the bytes added per year to each history store at the recent rate.
+fn year_archive_bytes(shard: &ShardMeasures) -> f64 {
+    active_archive(shard)
+        .map_or(0.0, |archive| year_entries(shard) * archive.live_bytes as f64 / archive.entries as f64)
 }
 
 #[derive(Debug)]
@@ -72,6 +89,8 @@ struct ClusterTotals {
     year_bytes_on_disks: f64,
     measured_seconds: u64,
     index: StorageUse,
+    /// The use of one history store, if any shard has objects there.
+    archive: Option<StorageUse>,
 }
 
 /// The current size and yearly growth of one category of stored data, such as backups.
@@ -109,6 +128,7 @@ fn parts(sum: &ClusterTotals, files: Option<StorageUse>, args: &ForecastArgs) ->
     // Backups do not contain attached files, so add a single copy of the file store.
     let backups = one_copy.times(args.backups).plus(files.filter(|_| args.backups > 0).unwrap_or_default());
     let mut parts = vec![("record", record), ("search", sum.index.times(args.indexes))];
+    parts.extend(sum.archive.map(|archive| ("archive", archive.times(args.archive_copies))));
     parts.extend(files.map(|files| ("files", files)));
     parts.push(("backups", backups));
     parts
@@ -136,6 +156,10 @@ fn sum(shards: &[ShardMeasures]) -> ClusterTotals {
             bytes: total(&|shard| shard.entries as f64) * INDEX_BYTES,
             year_bytes: total(&year_entries) * INDEX_BYTES,
         },
+        archive: shards.iter().any(|shard| shard.archive.is_some()).then(|| StorageUse {
+            bytes: total(&|shard| shard.archive.map_or(0.0, |archive| archive.stored_bytes as f64)),
+            year_bytes: total(&year_archive_bytes),
+        }),
     }
 }
 
@@ -212,6 +236,13 @@ pub(super) async fn show(output: Output, shards: &[ShardMeasures], args: &Foreca
         args.backups,
         if files.is_some() { " with a copy of the files" } else { "" }
     ))?;
+    if sum.archive.is_some() {
+        print::line(&format!(
+            "The archive is counted in {} history stores. Shards that have archived history are assumed to continue \
+             archiving.",
+            args.archive_copies
+        ))?;
+    }
     if files.is_none() {
         print::line("Attached files, often the largest part, are not included. To measure them, pass --files.")?;
     }
@@ -223,7 +254,7 @@ pub(super) async fn show(output: Output, shards: &[ShardMeasures], args: &Foreca
 }
 
 /// Formats a byte count with a binary unit, such as `1.5 KiB`.
-fn format_size(bytes: f64) -> String {
+pub(super) fn format_size(bytes: f64) -> String {
     let units = ["B", "KiB", "MiB", "GiB", "TiB"];
     let power = if bytes < 1_024.0 { 0 } else { (bytes.log2() / 10.0) as usize }.min(units.len() - 1);
     let digits = usize::from(power > 0);
@@ -251,7 +282,7 @@ mod tests {
         let shard = ShardMeasures { replicas: 3, entries: 1_000, bytes: 1_000_000_000, ..ShardMeasures::default() };
         let sum = sum(&[ShardMeasures { recent_entries: 1_000, recent_seconds: year, ..shard }]);
         let files = StorageUse { bytes: 5e9, year_bytes: 1e9 };
-        let args = ForecastArgs { years: 2, price: None, files: None, indexes: 2, backups: 10 };
+        let args = ForecastArgs { years: 2, price: None, files: None, indexes: 2, backups: 10, archive_copies: 2 };
         let after =
             |files| parts(&sum, files, &args).into_iter().map(|(name, part)| (name, part.bytes_after(2).round()));
         let with_files = [("record", 9e9), ("search", 648_000.0), ("files", 7e9), ("backups", 37e9)];
@@ -260,6 +291,24 @@ mod tests {
         // 6 GB on average, for 24 months.
         assert_eq!(files.cost(2, 0.5).round(), 72.0);
         assert_eq!(["0.08", "-1", "NaN", "1 EUR"].map(|text| parse_price(text).ok()), [Some(0.08), None, None, None]);
+    }
+
+    #[test]
+    fn stores_grow_instead_of_the_disks_if_history_is_archived() {
+        let archive = Some(ShardArchive { entries: 9_000, pages: 50, live_bytes: 2_250_000, stored_bytes: 3_000_000 });
+        let year =
+            ShardMeasures { replicas: 3, recent_entries: 1_000, recent_seconds: 365 * 86_400, ..Default::default() };
+        let archived = ShardMeasures { entries: 10_000, bytes: 450_000, archive, ..year.clone() };
+        let sum = sum(&[archived, ShardMeasures { entries: 1_000, bytes: 400_000, ..year }]);
+        let args = ForecastArgs { years: 1, price: None, files: None, indexes: 0, backups: 10, archive_copies: 2 };
+        let growth: Vec<_> =
+            parts(&sum, None, &args).iter().map(|(name, part)| (*name, part.year_bytes.round())).collect();
+        // An entry adds 10 bytes to a disk and 250 to a store in the first shard, and 400 to a disk in the second.
+        assert_eq!(
+            growth,
+            [("record", 1_230_000.0), ("search", 0.0), ("archive", 500_000.0), ("backups", 4_100_000.0)]
+        );
+        assert_eq!(sum.archive.map(|archive| archive.bytes), Some(3e6));
     }
 
     #[test]

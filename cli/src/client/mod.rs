@@ -3,6 +3,7 @@
 
 mod abuse;
 mod advice;
+mod archive;
 mod args;
 mod busiest;
 mod calls;

@@ -1,5 +1,6 @@
 //! This node as a member of its cluster: its identity, its replicas, and what it knows of the other nodes.
 
+pub(crate) mod archive_status;
 mod binding;
 mod connectivity;
 pub(crate) mod disk_health;
@@ -58,6 +59,7 @@ pub(crate) struct ClusterMember {
     pub(crate) registry: NodeRegistry,
     pub(crate) disk_pressure: DiskPressure,
     pub(crate) disk_health: Mutex<DiskHealth>,
+    pub(crate) archive_status: Mutex<archive_status::ArchiveStatus>,
     pub(crate) clocks: Arc<Clocks>,
     pub(crate) lifecycle: Lifecycle,
 }

@@ -39,6 +39,7 @@ struct NodeEntry {
     replicas: Option<(Instant, BTreeMap<ShardId, ReplicaReport>)>,
     disk_free: Option<u64>,
     failed_links: Vec<FailedLink>,
+    archive_problem: String,
     level_support: Option<LevelSupport>,
     round_trip: Option<Duration>,
 }
@@ -124,6 +125,19 @@ impl NodeRegistry {
         if let Some(peer) = self.nodes.lock().get_mut(&id) {
             peer.failed_links = links;
         }
+    }
+
+    pub(crate) fn record_archive_problem(&self, id: u64, problem: String) {
+        if let Some(peer) = self.nodes.lock().get_mut(&id) {
+            peer.archive_problem = problem;
+        }
+    }
+
+    /// Returns why a node cannot read archived history, unless its report is older than `max_age`.
+    pub(crate) fn archive_problem(&self, id: u64, max_age: Duration) -> Option<String> {
+        let nodes = self.nodes.lock();
+        let peer = nodes.get(&id)?;
+        (peer.replicas.as_ref()?.0.elapsed() <= max_age).then(|| peer.archive_problem.clone())
     }
 
     /// Returns the failed links that reachable nodes have reported.
@@ -216,6 +230,7 @@ fn entry<'a>(nodes: &'a mut BTreeMap<u64, NodeEntry>, node: &NodeInfo) -> Option
         replicas: None,
         disk_free: None,
         failed_links: Vec::new(),
+        archive_problem: String::new(),
         round_trip: None,
     }))
 }

@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use hansard_domain::{ShardId, level::FIRST};
-use hansard_proto::cluster::v1 as wire;
+use hansard_proto::{cluster::v1 as wire, v1::ShardArchive};
 
 /// The leadership state that a node reports in its `Greet` response.
 #[derive(Default)]
@@ -57,4 +57,5 @@ pub(crate) struct ReplicaReport {
     pub(crate) root: Bytes,
     /// The number of entries by which the replica lags behind what this node had applied one round earlier.
     pub(crate) lag_entries: u64,
+    pub(crate) archive: Option<ShardArchive>,
 }

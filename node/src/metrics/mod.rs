@@ -61,6 +61,7 @@ impl Collector for NodeState {
         let transfers = node.member.host.transfers();
         let pages = node.member.host.pages();
         let (page_fetches, page_failures) = pages.fetch_counts();
+        let is_archive_unreadable = node.member.archive_status.lock().problem.is_some();
         // A failed read stops the node, and the store reports the error.
         let state_bytes = node.member.store.state_bytes().unwrap_or(0);
         for (name, help, value) in [
@@ -120,6 +121,11 @@ impl Collector for NodeState {
             ("node_block_cache_bytes", "Memory used by the read cache", memory.block_cache as i64),
             ("node_write_buffer_bytes", "Memory used by the write buffers", memory.write_buffers as i64),
             ("node_archive_cache_bytes", "Memory used by cached archived pages", pages.bytes() as i64),
+            (
+                "node_archive_unreadable",
+                "Whether the last check of the history stores failed",
+                is_archive_unreadable.into(),
+            ),
             ("node_log_cache_bytes", "Memory used by cached log entries", store.tail_cache_bytes as i64),
             ("node_shard_caches_bytes", "Estimated memory used by all shard caches", shards::cache_bytes(&node) as i64),
             ("node_state_bytes", "State size on disk in bytes, excluding the log", state_bytes as i64),

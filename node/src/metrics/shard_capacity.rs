@@ -12,10 +12,10 @@ use prometheus_client::{
     metrics::gauge::ConstGauge,
 };
 
-use crate::{placement::replica_reports, state::Node};
+use crate::{member::archive_status::equivalent_entries, placement::replica_reports, state::Node};
 
 /// The number of audit log entries from which a shard should receive no new rooms. At 340 bytes per message, this is
-/// about 100 GB, and copying it to a new replica takes over an hour.
+/// about 100 GB, and copying it to a new replica takes over an hour. Archived entries count for much less.
 const FULL_SHARD_ENTRIES: u64 = 300_000_000;
 
 #[derive(Debug, PartialEq, Eq)]
@@ -29,8 +29,11 @@ pub(crate) struct ShardShortage {
 impl ShardShortage {
     pub(crate) fn of(node: &Node, view: &MetaView) -> Self {
         Self::with_sizes(view, |shard| {
-            let own = node.member.host.replica(shard).map(|replica| replica.progress().record().size);
-            let reported = replica_reports::of_peers(&node.member, shard).into_values().map(|report| report.size);
+            let archive = node.member.archive_status.lock().of(shard);
+            let own = node.member.host.replica(shard);
+            let own = own.map(|replica| equivalent_entries(replica.progress().record().size, archive));
+            let reported = replica_reports::of_peers(&node.member, shard).into_values();
+            let reported = reported.map(|report| equivalent_entries(report.size, report.archive));
             reported.chain(own).max().unwrap_or(0)
         })
     }

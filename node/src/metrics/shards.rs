@@ -11,6 +11,7 @@ use prometheus_client::{
 };
 
 use crate::{
+    member::archive_status::equivalent_entries,
     placement::replica_reports,
     shard::{Replica, name_of},
     state::Node,
@@ -27,7 +28,7 @@ pub(super) fn led_count(node: &Node) -> usize {
 /// Reads one metric from a replica. Returns `None` if the metric does not apply to the replica.
 type Reading = fn(&Node, &Replica) -> Option<i64>;
 
-const READINGS: [(&str, &str, Reading); 13] = [
+const READINGS: [(&str, &str, Reading); 15] = [
     ("node_shard_term", "The shard's Raft term", |_, replica| Some(replica.leadership().borrow().term as i64)),
     ("node_shard_leads", "Whether this node leads the shard", |_, replica| Some(i64::from(replica.is_leader()))),
     ("node_shard_applied_index", "Index of the last applied entry", |_, replica| {
@@ -75,6 +76,12 @@ const READINGS: [(&str, &str, Reading); 13] = [
     ("node_shard_has_archive", "Whether some of the shard's history is only in the history stores", |_, replica| {
         archive::pages(&replica.rows(), None, 1).ok().map(|pages| pages.len() as i64)
     }),
+    ("node_shard_archived_entries", "Entries up to which the shard's audit log is archived", |node, replica| {
+        Some(node.member.archive_status.lock().of(replica.id()).map_or(0, |archive| archive.entries as i64))
+    }),
+    ("node_shard_archive_bytes", "Size of the shard's objects in each history store", |node, replica| {
+        Some(node.member.archive_status.lock().of(replica.id()).map_or(0, |archive| archive.stored_bytes as i64))
+    }),
     ("node_shard_time_index_complete", "Whether the time index covers all of the shard's data", |_, replica| {
         // An empty shard has nothing to index, and gets its index after its first write.
         let has_index = replica.id() != ShardId::META && replica.status().record.size > 0;
@@ -90,7 +97,7 @@ pub(super) fn encode(node: &Node, state_bytes: u64, encoder: &mut DescriptorEnco
     }
     encode_follower_lags(node, &hosted, encoder)?;
     let help = "Estimated size of the shard's state on disk in bytes";
-    let bytes = shares(state_bytes, &hosted);
+    let bytes = shares(node, state_bytes, &hosted);
     encode_per_shard(
         encoder,
         "node_shard_bytes",
@@ -157,16 +164,16 @@ fn encode_per_shard(
 /// Returns the estimated disk usage of each hosted shard, in bytes.
 pub(crate) fn bytes(node: &Node) -> BTreeMap<ShardId, u64> {
     let hosted: Vec<Replica> = node.member.replicas().collect();
-    let bytes = shares(node.member.store.state_bytes().unwrap_or(0), &hosted);
+    let bytes = shares(node, node.member.store.state_bytes().unwrap_or(0), &hosted);
     hosted.iter().map(Replica::id).zip(bytes.into_iter().map(|bytes| bytes.unsigned_abs())).collect()
 }
 
 /// Estimates each shard's size from its number of entries and the size of its recent entries, since all shards' rows
 /// share the same files.
-fn shares(state_bytes: u64, hosted: &[Replica]) -> Vec<i64> {
+fn shares(node: &Node, state_bytes: u64, hosted: &[Replica]) -> Vec<i64> {
     let weighed = hosted.iter().map(|replica| {
-        let progress = replica.progress();
-        (progress.record().size, progress.entry_bytes(replica.rows().written()))
+        let (progress, archive) = (replica.progress(), node.member.archive_status.lock().of(replica.id()));
+        (equivalent_entries(progress.record().size, archive), progress.entry_bytes(replica.rows().written()))
     });
     spread(state_bytes, &weighed.collect::<Vec<_>>())
 }

@@ -51,16 +51,18 @@ async fn poll_node(node: &ClusterMember, other: NodeId, due: &BTreeMap<ShardId, 
         let shard = ShardId::from_slice(&replica.shard).ok()?;
         let lag_entries = due.get(&shard).map_or(0, |due| due.saturating_sub(replica.applied_index));
         let (applied, size, root) = (replica.applied_index, replica.record_size, replica.record_root);
-        Some((shard, ReplicaReport { applied, size, root, lag_entries }))
+        Some((shard, ReplicaReport { applied, size, root, lag_entries, archive: replica.archive }))
     });
     node.registry.record_replicas(other, held.collect(), response.disk_free);
     node.registry.record_failed_links(other, response.failed_links);
+    node.registry.record_archive_problem(other, response.archive_problem);
 }
 
-pub(crate) fn local_report(replica: &Replica) -> ReplicaReport {
+pub(crate) fn local_report(node: &ClusterMember, replica: &Replica) -> ReplicaReport {
     let now = replica.status();
     let root = Bytes::copy_from_slice(&now.record.root);
-    ReplicaReport { applied: now.applied_index, size: now.record.size, root, lag_entries: replica.lag().apply }
+    let (lag_entries, archive) = (replica.lag().apply, node.archive_status.lock().of(replica.id()));
+    ReplicaReport { applied: now.applied_index, size: now.record.size, root, lag_entries, archive }
 }
 
 /// Returns a node's free disk space in bytes, if it is known.
@@ -72,17 +74,33 @@ pub(crate) fn disk_free(node: &ClusterMember, id: NodeId) -> Option<u64> {
     }
 }
 
-/// Handles another node's poll by reporting this node's replicas, free disk space and failed links.
+/// Returns why a node cannot read archived history, or an empty text.
+pub(crate) fn archive_problem(node: &ClusterMember, id: NodeId) -> String {
+    let problem = match id == node.local.id {
+        true => node.archive_status.lock().problem.clone(),
+        false => node.registry.archive_problem(id, REPORT_TTL),
+    };
+    problem.unwrap_or_default()
+}
+
+/// Handles another node's poll by reporting this node's replicas, free disk space, failed links and stores.
 pub(crate) fn handle_poll(node: &ClusterMember) -> wire::ReplicasResponse {
     let replicas = node.replicas();
     let state = |replica: Replica| {
-        let ReplicaReport { applied, size, root, .. } = local_report(&replica);
-        wire::ReplicaState { shard: bytes(replica.id()), applied_index: applied, record_size: size, record_root: root }
+        let ReplicaReport { applied, size, root, archive, .. } = local_report(node, &replica);
+        wire::ReplicaState {
+            shard: bytes(replica.id()),
+            applied_index: applied,
+            record_size: size,
+            record_root: root,
+            archive,
+        }
     };
     wire::ReplicasResponse {
         replicas: replicas.map(state).collect(),
         disk_free: disk_free(node, node.local.id),
         failed_links: node.failed_links(),
+        archive_problem: archive_problem(node, node.local.id),
     }
 }
 

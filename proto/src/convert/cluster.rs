@@ -10,13 +10,14 @@ impl Status {
     pub fn for_non_operators(mut self) -> Self {
         for status in &mut self.nodes {
             status.disk_free = None;
+            status.archive_problem.clear();
             status.node.iter_mut().for_each(|node| node.address.clear());
         }
         for shard in &mut self.shards {
             (shard.applied_index, shard.record_size) = (0, 0);
             shard.record_root.clear();
             shard.replicas.clear();
-            shard.measures = None;
+            (shard.measures, shard.archive) = (None, None);
         }
         self.survival = None;
         self.shard_advice.clear();

@@ -127,6 +127,7 @@ fn shown_measures(shard: &ShardStatus) -> v1::ShardMeasures {
         people: measures.people,
         recent_entries: measures.recent_entries,
         recent_seconds: measures.recent_s,
+        archive: shard.archive,
     }
 }
 
@@ -316,6 +317,7 @@ fn shown_node(status: &NodeStatus, shards: &[ShardStatus]) -> Option<v1::Node> {
         release: status.release.clone(),
         newest_level: status.newest_level,
         waits_for: status.waits_for.clone(),
+        archive_problem: status.archive_problem.clone(),
     })
 }
 
@@ -339,6 +341,7 @@ fn shown_shard(shard: &ShardStatus) -> v1::Shard {
         observers: shard.observers.clone(),
         weight: shard.weight,
         confined: shard.confined.clone(),
+        archive: shard.archive,
     }
 }
 

@@ -12,6 +12,7 @@
 mod access;
 mod antivirus;
 mod archive;
+mod archive_operations;
 mod audit;
 mod audit_events;
 mod backup;

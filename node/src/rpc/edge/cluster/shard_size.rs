@@ -1,7 +1,8 @@
 //! Measures a shard's size on disk and its growth, for capacity forecasts.
 
-use std::sync::Arc;
+use std::{ops::Range, sync::Arc};
 
+use hansard_domain::archive::{MergeError, Merged};
 use hansard_domain::{Rows, ShardId, Table, read};
 use hansard_proto::{
     cluster::v1::{ShardMeasures, ShardStatus},
@@ -9,7 +10,7 @@ use hansard_proto::{
 };
 use hansard_storage::{ShardRows, StoreError};
 
-use crate::{metrics::shard_bytes, rpc::reply, state::Node};
+use crate::{member::archive_status::archived_entries, metrics::shard_bytes, rpc::reply, state::Node};
 
 /// The period over which growth is measured. A month includes both holidays and busy weeks.
 const RECENT_US: i64 = 30 * 86_400 * 1_000_000;
@@ -31,10 +32,11 @@ pub(super) async fn measure_all(node: &Arc<Node>, shards: &mut [ShardStatus]) ->
 }
 
 /// Counts a shard's rooms, or the users in `meta`, and the entries of the last month. Reads only keys and a few
-/// entries.
+/// entries. It leaves out archived entries, so that it needs no store.
 fn measure(rows: &ShardRows, shard: ShardId, size: u64, now_us: i64) -> Result<ShardMeasures, StoreError> {
-    let (first_us, since_us) = (time_of(rows, shard, 0)?.unwrap_or(now_us), now_us.saturating_sub(RECENT_US));
-    let before = if first_us >= since_us { 0 } else { entries_before(rows, shard, size, since_us)? };
+    let first = first_since(rows, shard, archived_entries(rows)?.min(size)..size, i64::MIN)?;
+    let (first_us, since_us) = (time_of(rows, shard, first)?.unwrap_or(now_us), now_us.saturating_sub(RECENT_US));
+    let before = if first_us >= since_us { first } else { first_since(rows, shard, first..size, since_us)? };
     let (rooms, people) = match shard == ShardId::META {
         true => (0, count(rows, Table::Person)?),
         false => (count(rows, Table::Room)?, 0),
@@ -48,10 +50,10 @@ fn measure(rows: &ShardRows, shard: ShardId, size: u64, now_us: i64) -> Result<S
     })
 }
 
-/// Counts the audit log entries that are older than `since_us`. Entry times increase with the index, so a binary search
-/// works.
-fn entries_before(rows: &ShardRows, shard: ShardId, size: u64, since_us: i64) -> Result<u64, StoreError> {
-    let (mut older, mut newer) = (0, size);
+/// Returns the index of the first local entry from `since_us` onwards. Entry times increase with the index, so a binary
+/// search works.
+fn first_since(rows: &ShardRows, shard: ShardId, indexes: Range<u64>, since_us: i64) -> Result<u64, StoreError> {
+    let (mut older, mut newer) = (indexes.start, indexes.end);
     while older < newer {
         let middle = older + (newer - older) / 2;
         match time_of(rows, shard, middle)? {
@@ -62,8 +64,13 @@ fn entries_before(rows: &ShardRows, shard: ShardId, size: u64, since_us: i64) ->
     Ok(older)
 }
 
+/// Returns the time of an entry, unless it is archived.
 fn time_of(rows: &ShardRows, shard: ShardId, index: u64) -> Result<Option<i64>, StoreError> {
-    Ok(read::leaf(rows, shard, index)?.map(|leaf| leaf.header.time_us))
+    match read::leaf(&Merged::without_source(rows), shard, index) {
+        Ok(leaf) => Ok(leaf.map(|leaf| leaf.header.time_us)),
+        Err(MergeError::NeedsPage(_)) => Ok(None),
+        Err(MergeError::Store(error)) => Err(error),
+    }
 }
 
 fn count(rows: &ShardRows, table: Table) -> Result<u64, StoreError> {

@@ -62,6 +62,7 @@ fn build_status(node: &Arc<Node>, view: &MetaView) -> wire::Status {
         last_heard_us: last_heard_us(row.info.id),
         clock_ahead_us: clocks.get(&row.info.id).copied(),
         disk_free: replica_reports::disk_free(&node.member, row.info.id),
+        archive_problem: replica_reports::archive_problem(&node.member, row.info.id),
         waits_for: decommission_wait(view, row.info.id).unwrap_or_default(),
         ..version_support(node, row.info.id)
     });
@@ -154,12 +155,13 @@ fn shard(node: &Node, name: String, place: &ShardPlace, leadership: (u64, NodeId
         }
         status.learners = now.learners.iter().map(|learner| learner.id).collect();
         status.term = now.leadership.term;
-        reports.insert(node.member.local.id, replica_reports::local_report(&replica));
+        reports.insert(node.member.local.id, replica_reports::local_report(&node.member, &replica));
     }
     // Report the most advanced replica, because this node may have no replica, or a replica that lags.
     if let Some(furthest) = reports.values().max_by_key(|reports| reports.applied) {
         (status.applied_index, status.record_size) = (furthest.applied, furthest.size);
         status.record_root = furthest.root.clone();
+        status.archive = furthest.archive;
     }
     let progress = |(node, reports): (NodeId, ReplicaReport)| wire::ReplicaProgress {
         node,
