@@ -1,5 +1,5 @@
-const CACHE = 'hansard-' + "e6cdeb756fad";
-const FILES = ["/","/icon.svg","/assets/common-B8zQUQ8R.js","/assets/common-ChwjOONj.js","/assets/files-BZw5OI0O.js","/assets/index-VFU-_wMS.js","/assets/opening-D7OT7oJt.css","/assets/worker-DXO4bq6q.js"];
+const CACHE = 'hansard-' + "1ff886b21f2b";
+const FILES = ["/","/icon.svg","/assets/common-BP7_BPCJ.js","/assets/common-DLHbl6CX.js","/assets/files-DoVAysIL.js","/assets/index-Xlz8ge2o.js","/assets/opening-D7OT7oJt.css","/assets/worker-DXO4bq6q.js"];
 const WORDS = {"de":["/assets/words-de-CoJTKqR3.js"],"en":["/assets/words-en-B3W4iIVs.js"]};
 const PRECACHED = [...FILES, ...(WORDS[location.search.slice(1)] ?? Object.values(WORDS).flat())];
 const TIMEOUT_MS = 4000;

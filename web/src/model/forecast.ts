@@ -4,6 +4,8 @@ import type { MeasureFilesResponseJson, ShardMeasuresJson } from '../gen/hansard
 const YEAR_S = 365 * 86_400;
 /** The size of a search index per entry. */
 const INDEX_BYTES = 108;
+/** The bytes that stay on each replica's disk for an archived entry. */
+const ARCHIVED_BYTES = 10;
 const GB = 1e9;
 
 export interface Plan {
@@ -13,10 +15,12 @@ export interface Plan {
   indexes: number;
   /** The number of full backups that are kept. */
   backups: number;
+  /** The number of history stores, if history is archived. */
+  stores: number;
 }
 
 export interface Part {
-  name: 'record' | 'search' | 'files' | 'backups' | 'all';
+  name: 'record' | 'search' | 'archive' | 'files' | 'backups' | 'all';
   bytes: number;
   yearBytes: number;
   bytesAfter: number;
@@ -26,6 +30,8 @@ export interface Part {
 /** Returns the length of the period over which growth was measured. */
 export const measuredSeconds = (shards: readonly ShardMeasuresJson[]): number =>
   Math.max(0, ...shards.map(({ recentSeconds }) => Number(recentSeconds ?? 0)));
+
+export const hasArchive = (shards: readonly ShardMeasuresJson[]): boolean => shards.some(({ archive }) => archive);
 
 /** The current amount and the growth per year. */
 type Amount = readonly [number, number];
@@ -37,16 +43,25 @@ const perYear = (recent = '0', seconds = 0): number => (Number(recent) / Math.ma
 export function forecast(
   shards: readonly ShardMeasuresJson[],
   files: MeasureFilesResponseJson | undefined,
-  { years, price, indexes, backups }: Plan,
+  { years, price, indexes, backups, stores }: Plan,
 ): Part[] {
-  const each = shards.map(({ entries = '0', recentEntries, recentSeconds = '0', bytes = '0', replicas = 0 }) => {
-    const count: Amount = [Number(entries), perYear(recentEntries, Number(recentSeconds))];
-    return { count, once: times(count, Number(bytes) / Math.max(1, Number(entries))), replicas };
+  const each = shards.map(shard => {
+    const { entries = '0', recentEntries, recentSeconds = '0', bytes = '0', replicas = 0, archive } = shard;
+    const added = perYear(recentEntries, Number(recentSeconds));
+    // A shard that has archived entries is assumed to archive as many as it adds.
+    const archived = Number(archive?.entries ?? 0);
+    const onDisk = archived ? ARCHIVED_BYTES : Number(bytes) / Math.max(1, Number(entries));
+    const inStore = archived ? Number(archive?.liveBytes ?? 0) / archived : 0;
+    const count: Amount = [Number(entries), added];
+    const once: Amount = [Number(bytes), added * onDisk];
+    const store: Amount = [Number(archive?.storedBytes ?? 0), added * inStore];
+    return { count, once, store, replicas };
   });
   const stored: Amount = [Number(files?.bytes ?? 0), perYear(files?.recentBytes, measuredSeconds(shards))];
   const parts: [Part['name'], Amount][] = [
     ['record', sum(each.map(({ once, replicas }) => times(once, replicas)))],
     ['search', times(sum(each.map(({ count }) => count)), INDEX_BYTES * indexes)],
+    ['archive', times(sum(each.map(({ store }) => store)), stores)],
     ['files', stored],
     // Backups do not contain files. The file store is copied once, separately.
     ['backups', sum([...each.map(({ once }) => times(once, backups)), times(stored, Math.min(1, backups))])],
@@ -54,6 +69,7 @@ export function forecast(
   parts.push(['all', sum(parts.map(([, amount]) => amount))]);
   return parts
     .filter(([name]) => files || name !== 'files')
+    .filter(([name]) => hasArchive(shards) || name !== 'archive')
     .map(([name, [bytes, yearBytes]]) => {
       const bytesAfter = bytes + yearBytes * years;
       // Each month is billed for the size at that time, so the cost uses the average size.

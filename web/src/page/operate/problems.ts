@@ -36,11 +36,12 @@ export function problemsOf(status: GetClusterStatusResponseJson): Problem[] {
   for (const { reachable, name = '' } of nodes) if (!reachable) found.push(['worry-away', { name }]);
   if (leaderless.length) found.push(['worry-leaderless', { shards: leaderless.join(', ') }]);
   if (behind.length) found.push(['worry-behind', { shards: behind.map(nameOfShard).join(', ') }]);
-  for (const { name = '', clockAheadMs = '0', diskFree } of nodes) {
+  for (const { name = '', clockAheadMs = '0', diskFree, archiveProblem } of nodes) {
     if (Math.abs(Number(clockAheadMs)) > MAX_CLOCK_OFFSET_MS)
       found.push(['worry-clock', { name, seconds: Number(clockAheadMs) / 1000 }]);
     if (diskFree && Number(diskFree) < MIN_DISK_BYTES)
       found.push(['worry-disk', { name, size: formatSize(Number(diskFree)) }]);
+    if (archiveProblem) found.push(['worry-archive', { name, why: archiveProblem }]);
   }
   if (releases.size > 1) found.push(['worry-releases', { releases: [...releases].join(', ') }]);
   if (status.doubtedTime) found.push(['worry-time']);

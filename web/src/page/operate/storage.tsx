@@ -6,7 +6,7 @@ import type {
   MeasureFilesResponseJson,
   ShardMeasuresJson,
 } from '../../gen/hansard/v1/cluster_pb.ts';
-import { forecast, measuredSeconds, type Plan } from '../../model/forecast.ts';
+import { forecast, hasArchive, measuredSeconds, type Plan } from '../../model/forecast.ts';
 import { formatSize } from '../../model/size.ts';
 import { language } from '../../model/time.ts';
 import { messageOf } from '../room/open-room.ts';
@@ -23,8 +23,9 @@ const FIELDS = [
   { name: 'price', word: 'storage-price', min: 0, max: 1000, step: 'any' },
   { name: 'indexes', word: 'storage-indexes', min: 0, max: 1000, step: 1 },
   { name: 'backups', word: 'storage-backups', min: 0, max: 10_000, step: 1 },
+  { name: 'stores', word: 'storage-stores', min: 1, max: 100, step: 1 },
 ] as const;
-const DEFAULT_PLAN: Plan = { years: 3, price: 0.08, indexes: 1, backups: 31 };
+const DEFAULT_PLAN: Plan = { years: 3, price: 0.08, indexes: 1, backups: 31, stores: 2 };
 
 interface Measured {
   shards: ShardMeasuresJson[];
@@ -86,7 +87,7 @@ function Forecast({ measured: { shards, files, withoutFiles } }: { measured: Mea
   return (
     <>
       <div class="fields in-a-row">
-        {FIELDS.map(({ name, word, ...bounds }) => (
+        {FIELDS.filter(({ name }) => name !== 'stores' || hasArchive(shards)).map(({ name, word, ...bounds }) => (
           <label key={name}>
             {t(word)}
             <input

@@ -169,6 +169,7 @@ leads-of = { $leaders } von { $voters } Shards
 release = Version
 disk = Speicher
 disk-free = { $size } frei
+worry-archive = { $name } kann den archivierten Verlauf nicht lesen: { $why }
 worry-disk = Auf { $name } sind noch { $size } frei. Unter 0,5 GB nimmt der Knoten keine Nachrichten mehr an.
 feature-level = Feature-Level
 cluster-id = Cluster-ID
@@ -291,6 +292,7 @@ storage-years = Jahre
 storage-price = Preis pro GB und Monat
 storage-indexes = Suchindexe
 storage-backups = Vollsicherungen
+storage-stores = Archivspeicher
 storage-column = { $column ->
         [stored] Daten
         [now] Jetzt
@@ -304,6 +306,7 @@ storage-column = { $column ->
 storage-part = { $name ->
         [record] Audit-Log (alle Replikate)
         [search] Suchindexe
+        [archive] Archivierter Verlauf (alle Speicher)
         [files] Dateien
         [backups] Sicherungen (mit Dateien)
        *[all] Gesamt

@@ -169,6 +169,7 @@ leads-of = { $leaders } of { $voters } shards
 release = Version
 disk = Disk
 disk-free = { $size } free
+worry-archive = { $name } can't read archived history: { $why }
 worry-disk = { $name } has { $size } of free disk space. Below 0.5 GB, the node stops accepting messages.
 feature-level = Feature level
 cluster-id = Cluster ID
@@ -291,6 +292,7 @@ storage-years = Years
 storage-price = Price per GB per month
 storage-indexes = Search indexes
 storage-backups = Full backups kept
+storage-stores = History stores
 storage-column = { $column ->
         [stored] Data
         [now] Now
@@ -304,6 +306,7 @@ storage-column = { $column ->
 storage-part = { $name ->
         [record] Audit log (all replicas)
         [search] Search indexes
+        [archive] Archived history (all stores)
         [files] Files
         [backups] Backups (including files)
        *[all] Total

@@ -1,1 +1,0 @@
-export{t as RoomAccessDialog}from"./common-Bm1LHVj0.js";
