@@ -54,6 +54,10 @@ impl ObjectsError {
                     format!("{why}; the file system must support hard links, so use NFS instead of SMB, or a bucket");
                 Self::Refused { location, name, why }
             }
+            // A write-once file system refuses deletions in this way.
+            _ if why.contains("Unable to delete file") && (why.contains("not permitted") || why.contains("denied")) => {
+                Self::Refused { location, name, why }
+            }
             _ => Self::Failed { location, name, why, timed_out },
         }
     }
