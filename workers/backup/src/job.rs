@@ -5,9 +5,9 @@ use std::time::Duration;
 
 use anyhow::Result;
 use hansard_command::exit::Failure;
-use hansard_domain::ShardId;
 use hansard_domain::level::{ADDED_SHARDS, LOST_SHARDS};
 use hansard_domain::part::Part;
+use hansard_domain::{Action, ShardId};
 use hansard_record::Record;
 use tokio::sync::watch;
 
@@ -161,17 +161,28 @@ impl BackupJob<'_> {
         if !newest.unreachable().is_empty() {
             return (Ok(0), newest);
         }
-        let until_us = newest.until_us;
+        let (until_us, level, shards) = (newest.until_us, newest.level, newest.shard_ids());
         let prune = async {
             // Nodes of earlier releases do not report the trusted cluster time, so use the newest backup's time.
             let trusted_now_us = self.record.trusted_time_us().await?.unwrap_or(until_us);
             let elsewhere = cursors::backed_up_elsewhere(self.record).await?;
             match self.repository.time_for_pruning(trusted_now_us, &elsewhere).await? {
-                Some(now_us) => self.repository.prune(keep, now_us).await,
+                Some(now_us) => self.repository.prune(keep, now_us, self.has_archive(level, shards?).await?).await,
                 None => Ok(0),
             }
         };
         self.with_increments(newest, prune).await
+    }
+
+    /// Whether one of the shards of a backup at feature `level` has objects in the history stores.
+    async fn has_archive(&self, level: u64, shards: Vec<ShardId>) -> Result<bool> {
+        let can_archive = level >= Action::ChangeArchive {}.level();
+        for shard in shards.into_iter().filter(|shard| can_archive && *shard != ShardId::META) {
+            if !self.record.archived_objects(shard, "").await?.is_empty() {
+                return Ok(true);
+            }
+        }
+        Ok(false)
     }
 
     /// Awaits `work` while taking incremental backups after `last`. Also returns the last of them.

@@ -16,7 +16,7 @@ use hansard_runtime::{Entropy, OsEntropy};
 
 use super::layout;
 use super::manifest::{Manifest, format_time};
-use super::pack::create;
+use super::pack::{check, create};
 
 const ID_TIME_FORMAT: &str = "%Y%m%dT%H%M%S%.3fZ";
 
@@ -266,7 +266,10 @@ impl Repository {
     /// Deletes abandoned backups, and chains whose newest backup is older than `keep`, but never the newest chain.
     /// Returns the number of backups deleted. `trusted_now_us` is the trusted cluster time, a lower bound on the
     /// current time. Also prunes the backups with another number of parts, so the current parts need a complete point.
-    pub(super) async fn prune(&self, keep: Duration, trusted_now_us: i64) -> Result<usize> {
+    ///
+    /// Backups hold the keys to archived history. With `has_archive`, a chain is therefore deleted only if the newest
+    /// full backup passes its checksums.
+    pub(super) async fn prune(&self, keep: Duration, trusted_now_us: i64, has_archive: bool) -> Result<usize> {
         let found = self.chain_objects().await?;
         // A fast local clock must not cause deletions. That clock also dates the files of a directory store, so the
         // trusted cluster time is needed as well.
@@ -276,7 +279,18 @@ impl Repository {
         let earlier = self.prune_other_layouts(keep, now_s).await?;
         self.delete_staging_files(now_s).await?;
         let expired = expired_prefixes(&chains(found.clone()), now_s, keep);
+        if has_archive && expired.iter().any(|prefix| !prefix.contains('/')) {
+            self.check_newest_full().await.context("the newest full backup failed its check; take another")?;
+        }
         Ok(earlier + self.delete(&found, &expired).await)
+    }
+
+    async fn check_newest_full(&self) -> Result<()> {
+        let chain = self.newest().await?.context("no backup is complete")?.chain;
+        for object in self.read(&chain, &chain).await?.objects() {
+            check(object, &self.objects.read(&object.name).await?)?;
+        }
+        Ok(())
     }
 }
 
@@ -446,11 +460,11 @@ mod tests {
             std::fs::File::open(object.unwrap().path()).unwrap().set_modified(then.into()).unwrap();
         }
         assert_eq!(
-            repository.prune(keep, then.timestamp_micros()).await.unwrap(),
+            repository.prune(keep, then.timestamp_micros(), false).await.unwrap(),
             0,
             "only the local clock has advanced"
         );
-        assert_eq!(repository.prune(keep, now.timestamp_micros()).await.unwrap(), 1);
+        assert_eq!(repository.prune(keep, now.timestamp_micros(), false).await.unwrap(), 1);
     }
 
     #[tokio::test]
