@@ -4,14 +4,15 @@ use std::time::Duration;
 
 use anyhow::Result;
 use clap::Args;
-use hansard_backup::archive::{Archiver, Mode};
+use hansard_backup::archive::{Archiver, Mode, ScheduledBackups};
 use hansard_backup::schedule::{self, Schedule, schedule_name, worker_name};
-use hansard_runtime::telemetry;
+use hansard_runtime::{Metrics, telemetry};
 
 use super::args::{FileStoreArgs, StoreArgs};
 use crate::exit::Exit;
 use crate::parse::{archive, duration};
-use crate::settings::worker::WorkerArgs;
+use crate::settings::worker::{Monitoring, WorkerArgs};
+use crate::worker::process;
 
 /// The arguments of `hansard worker backup`.
 #[derive(Debug, Args)]
@@ -41,12 +42,25 @@ pub(crate) struct ScheduleArgs {
     /// nodes [default: nothing is moved].
     #[arg(long, value_name = "AGE|off", num_args = 0..=1, default_missing_value = "on", value_parser = archive::parse)]
     archive: Option<Mode>,
-    /// The directories or buckets that each get a copy of the archived history. The nodes need them too.
+    /// The directories or buckets that each get a copy of the archived history. The nodes need them too. Shards that
+    /// are confined to a site use only the stores that are given as SITE=PLACE.
     #[arg(long, env = "HANSARD_HISTORY_STORES", value_name = "PLACE,...", value_delimiter = ',')]
     history_stores: Vec<String>,
     /// Allow archiving to a single store, because it keeps several copies itself.
     #[arg(long, requires = "archive")]
     history_store_is_redundant: bool,
+    /// Keep archived objects for this long after their last use, for backups outside --store. Set it to the greatest
+    /// age of any such backup [default: as long as the backups in --store need them, or forever if the cluster knows of
+    /// other backups].
+    #[arg(long, value_name = "DURATION", requires = "archive", value_parser = duration::parse)]
+    keep_unused_history: Option<Duration>,
+    /// Resume deleting unused archived objects after a restore or a forced failover. This confirms that the earlier
+    /// nodes are gone, and that no backup from before is needed. The worker logs the code.
+    #[arg(long, value_name = "CODE", requires = "archive")]
+    predecessor_gone: Option<String>,
+    /// The plaintext listen address for metrics and health probes [default: disabled].
+    #[arg(long, value_name = "HOST:PORT")]
+    metrics_listen: Option<String>,
     #[command(flatten)]
     common: WorkerArgs,
 }
@@ -57,12 +71,23 @@ pub(crate) async fn run(args: ScheduleArgs) -> Result<Exit> {
     let worker = &worker_name(args.name.as_deref(), target.store);
     let _telemetry = telemetry::init(&telemetry, "hansard-worker", worker)?;
     let ScheduleArgs { every, full_every, keep, pace, .. } = args;
+    let record = record.for_any_kind();
+    let (store, keep_unused) = (target.store.to_owned(), args.keep_unused_history);
+    let kept = ScheduledBackups { record: record.clone(), store, worker: worker.clone(), keep_unused };
     let archiver = |mode| Archiver::new(mode, &args.history_stores, args.history_store_is_redundant, target.part);
-    let (archiver, record) = (args.archive.map(archiver).transpose()?, record.for_any_kind());
-    let backups = schedule::run(&record, Schedule { target, files, worker, every, full_every, keep, pace });
-    let Some(archiver) = archiver else { return backups.await };
-    tokio::select! {
-        exit = backups => exit,
-        never = archiver.run(record.clone()) => match never {},
-    }
+    let archiver = args.archive.map(archiver).transpose()?;
+    let archiver = archiver.map(|archiver| archiver.collecting(kept, args.predecessor_gone.unwrap_or_default()));
+    let counters = archiver.as_ref().map(Archiver::counters);
+    let schedule = Schedule { target, files, worker, every, full_every, keep, pace };
+    let work = async {
+        let backups = schedule::run(&record, schedule);
+        let Some(archiver) = archiver else { return backups.await };
+        tokio::select! {
+            exit = backups => exit,
+            never = archiver.run(record.clone()) => match never {},
+        }
+    };
+    let monitoring = Monitoring { name: worker, site: record.site(), listen: args.metrics_listen.as_deref() };
+    let register = |metrics: &Metrics| counters.iter().for_each(|counters| counters.register(metrics));
+    process::serve(monitoring, register, Box::pin(work)).await
 }

@@ -44,7 +44,8 @@ pub(crate) struct RunArgs {
     #[arg(long)]
     sealed: bool,
     /// Move history that is older than this to two stores in the data directory. Without a value, the age is 90d; 0s
-    /// archives each shard's entries 256 at a time. `off` brings all history back to the nodes.
+    /// archives each shard's entries 256 at a time. The request ids of archived messages are then remembered for only
+    /// 90 days. `off` brings all history back to the nodes.
     #[arg(long, value_name = "AGE|off", num_args = 0..=1, default_missing_value = "on", value_parser = archive_mode)]
     archive: Option<String>,
     /// Disable the search index, which uses some CPU for each message.
@@ -125,6 +126,9 @@ fn archive_mode(text: &str) -> Result<String, String> {
 }
 
 pub(super) async fn run(args: RunArgs) -> Result<()> {
+    if args.archive.as_deref().is_some_and(|mode| mode != "off") {
+        eprintln!("note: {}", hansard_backup::archive::REQUEST_ID_NOTICE);
+    }
     let scan = args.scanner.as_ref().map_or_else(|| "none".to_owned(), ToString::to_string);
     let options = Options {
         shards: args.shards.into(),

@@ -109,6 +109,9 @@ pub(crate) async fn run(args: NodeArgs) -> Result<Exit> {
     scans.register(&handle.inspector().registry());
     pushes.register(&handle.inspector().registry());
     deliveries.register(&handle.inspector().registry());
+    if let Some(archiver) = &archiver {
+        archiver.counters().register(&handle.inspector().registry());
+    }
     telemetry::export_metrics(&handle.inspector().registry());
     let export = record.clone().zip(export);
     let export = export.map(|(record, folder)| tokio::spawn(export::host(record, format!("export@{name}"), folder)));

@@ -52,9 +52,9 @@ settings! {
         write_buffer_bytes: Option<usize>, "BYTES", "", "Memory for the state database's write buffers";
         log_cache_bytes: Option<usize>, "BYTES", "", "Memory for caching the latest Raft log entries";
         shard_cache_bytes: Option<usize>, "BYTES", "", "Memory per shard for caching rooms, members and recent requests";
-        history_stores: Vec<String>, "PLACE,...", "", "The directories or buckets that hold archived history, nearest first. Each has a full copy. Set this on every node before you enable archiving";
+        history_stores: Vec<String>, "PLACE,...", "", "The directories or buckets that hold archived history, nearest first. Each has a full copy. The stores for shards that are confined to a site are given as SITE=PLACE. Set this on every node before you enable archiving";
         history_cache_bytes: usize, "BYTES", "134217728", "Memory for caching archived history, in addition to the memory budget";
-        archive: Option<String>, "AGE|on|off", "", "Archive from this node, instead of from `hansard worker backup`: move history that is older than this to `history_stores`. `on` means 90d. The request ids of archived messages are then remembered for only 90 days. `off` brings all history back. One node per cluster is enough";
+        archive: Option<String>, "AGE|on|off", "", "Archive from this node, instead of from `hansard worker backup`: move history that is older than this to `history_stores`. `on` means 90d. The request ids of archived messages are then remembered for only 90 days. `off` brings all history back. A node deletes no unused objects. One node per cluster is enough";
         history_store_is_redundant: bool, "BOOL", "false", "Allow `archive` with a single history store, because it keeps several copies itself";
         export_folder: Option<PathBuf>, "DIR", "", "Continuously export the entire audit log to this directory. One node per cluster is enough";
         digest_config: Option<PathBuf>, "FILE", "", "Run the e-mail digest worker in this node, with the settings in this file. Running it on a second node sends no duplicates";

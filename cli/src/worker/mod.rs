@@ -6,7 +6,7 @@ mod emoji;
 pub(crate) mod export;
 mod figures;
 pub(crate) mod files;
-mod process;
+pub(crate) mod process;
 pub(crate) mod push;
 pub(crate) mod scan;
 pub(crate) mod search;

@@ -172,6 +172,12 @@ bugs! {
     SkippedKeyStaysInLog = "skipped-key-stays-in-log";
     /// An object is retired although a kept backup names one of its pages.
     CollectIgnoresBackup = "collect-ignores-backup";
+    /// Objects are deleted after a restore or a forced failover, although no operator has confirmed it.
+    RestoredClusterCollects = "restored-cluster-collects";
+    /// Pages are archived although neither the worker nor the nodes have read them back.
+    ArchiveBeforeReadBack = "archive-before-read-back";
+    /// The objects of a confined shard are also copied to the stores of other sites.
+    MirrorIgnoresConfinement = "mirror-ignores-confinement";
 }
 
 #[cfg(not(feature = "seeded-bugs"))]

@@ -21,12 +21,10 @@ use crate::store::dyn_rows::ReadFailed;
 use crate::store::keys;
 use crate::store::overlay::Overlay;
 use crate::store::page_rows::{MAX_ARCHIVED_ROWS, PageRows};
-use crate::store::pages::{Object, ObjectId, Page, PageKind};
+use crate::store::pages::{MIN_UNUSED_US, Object, ObjectId, Page, PageKind};
 use crate::store::rows::{Key, Table, expect_intact};
 
 const DAY_US: i64 = 86_400_000_000;
-/// An object is kept at least this long without a live page, because a forced failover can undo a recall.
-const MIN_UNUSED_US: i64 = 7 * DAY_US;
 
 /// Applies an [`ArchiveChange`] to `rows`. The rows that held a discarded key are added to `erased`.
 pub(crate) fn apply(

@@ -17,7 +17,7 @@ pub(crate) fn page<R: Rows>(rows: &R, id: PageId) -> Result<Option<Page>, R::Err
     Ok(rows.get(Table::Page, &key)?.map(|row| expect_intact(Page::decode(&key, &row), Table::Page)))
 }
 
-pub(crate) fn object<R: Rows>(rows: &R, id: ObjectId) -> Result<Option<Object>, R::Error> {
+pub fn object<R: Rows>(rows: &R, id: ObjectId) -> Result<Option<Object>, R::Error> {
     Ok(rows.get(Table::Object, &id.0)?.map(|row| expect_intact(Object::decode(&id.0, &row), Table::Object)))
 }
 

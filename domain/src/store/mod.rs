@@ -5,6 +5,7 @@ pub(crate) mod changes;
 pub(crate) mod dyn_rows;
 pub(crate) mod keys;
 pub(crate) mod merged;
+pub(crate) mod object_names;
 pub(crate) mod overlay;
 pub(crate) mod page_outline;
 pub(crate) mod page_rows;

@@ -12,6 +12,8 @@ use crate::store::rows::Table;
 const VERSION: u8 = 1;
 /// The maximum length of an object's name, in bytes.
 pub const MAX_OBJECT_NAME_BYTES: usize = 255;
+/// An object is kept for at least seven days without a live page, because a forced failover can undo a recall.
+pub const MIN_UNUSED_US: i64 = 7 * 86_400_000_000;
 
 /// The tables of a room page, in the order of their numbers. Their keys begin with a room and a seq.
 const ROOM_TABLES: [Table; 6] =

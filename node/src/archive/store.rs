@@ -41,4 +41,8 @@ pub struct FetchError(pub String);
 pub trait HistoryStore: fmt::Debug + Send + Sync {
     /// Returns a page's encoded rows, decrypted and decompressed.
     fn fetch<'a>(&'a self, page: &'a PageAddress) -> BoxFuture<'a, Result<Bytes, FetchError>>;
+
+    /// Checks that `site` has stores, and that `object` can be read from one of them. This needs no key. An empty
+    /// `site` means the common stores. With an empty `object`, no store is contacted.
+    fn check<'a>(&'a self, site: &'a str, object: &'a str) -> BoxFuture<'a, Result<(), FetchError>>;
 }

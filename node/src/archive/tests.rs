@@ -19,6 +19,10 @@ struct SlowStore {
 }
 
 impl HistoryStore for SlowStore {
+    fn check<'a>(&'a self, _: &'a str, _: &'a str) -> BoxFuture<'a, Result<(), FetchError>> {
+        unreachable!("the cache only fetches")
+    }
+
     fn fetch<'a>(&'a self, page: &'a PageAddress) -> BoxFuture<'a, Result<Bytes, FetchError>> {
         Box::pin(async {
             tokio::time::sleep(LATENCY).await;

@@ -5,6 +5,7 @@ mod binding;
 mod connectivity;
 pub(crate) mod disk_health;
 mod disk_pressure;
+pub(crate) mod history_stores;
 pub(crate) mod leader_contact;
 pub(crate) mod older_programs;
 mod peer_clients;

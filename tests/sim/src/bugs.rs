@@ -21,7 +21,7 @@ pub(crate) const SEEDS: u64 = 300;
 /// The bugs that the simulation may miss, with the tests that detect each. Either another safeguard masks the bug, or
 /// it needs what no run has: files, workers, backups, archived history, branches of confined rooms, or a long snapshot
 /// transfer.
-const ELSEWHERE: [(Bug, &str); 21] = [
+const ELSEWHERE: [(Bug, &str); 24] = [
     (Bug::DamageTruncatesLog, "storage/tests/damage.rs"),
     (Bug::OwnRowsUnchecked, "storage/tests/snapshot.rs"),
     (Bug::LogPurgedDuringTransfer, "node/src/shard/tests/transfers.rs"),
@@ -43,6 +43,9 @@ const ELSEWHERE: [(Bug, &str); 21] = [
     (Bug::RecallAppliedTwice, "domain/src/properties/archive.rs"),
     (Bug::SkippedKeyStaysInLog, "domain/src/properties/archive.rs"),
     (Bug::CollectIgnoresBackup, "domain/src/properties/archive.rs"),
+    (Bug::RestoredClusterCollects, "workers/backup/src/archive/tests.rs"),
+    (Bug::ArchiveBeforeReadBack, "workers/backup/src/archive/stores.rs"),
+    (Bug::MirrorIgnoresConfinement, "workers/backup/src/archive/stores.rs"),
 ];
 
 /// The bugs that show only under faults that the product detects within documented limits. A seed may exceed those

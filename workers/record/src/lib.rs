@@ -25,6 +25,7 @@ mod shards;
 pub mod time_zone;
 mod tree;
 
+pub use archive::{ArchiveListing, ArchivedObject};
 pub use backup::{ConsistentPoint, ShardLog, ShardPosition, ShardRows};
 pub use error::RecordError;
 pub use export::ExportNote;

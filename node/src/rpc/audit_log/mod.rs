@@ -321,8 +321,8 @@ impl RecordService for Record {
         &self,
         request: Request<wire::ChangeArchiveRequest>,
     ) -> Result<Response<wire::ChangeArchiveResponse>, Status> {
-        self.admit_reader(&request, &request.get_ref().shard)?;
-        redirect::respond(archive::change(&self.0, request.get_ref()).await)
+        self.admit(&request)?;
+        redirect::respond(archive::change(&self.0, request.extensions(), request.get_ref()).await)
     }
 
     async fn recall_archive(

@@ -21,7 +21,7 @@ use crate::{
     checkpoints,
     discovery::{greeting, key_check},
     drain_turns, incarnations,
-    member::leader_contact,
+    member::{history_stores, leader_contact},
     meta::levels,
     placement::{failover, membership, replica_reports},
     raft::service,
@@ -329,5 +329,13 @@ impl PeerService for Peer {
             return Err(Status::invalid_argument("too many audit logs in the request"));
         }
         Ok(Response::new(checkpoints::sign_records(&self.0.member, &self.0.checkpoints.keys, request).await))
+    }
+
+    async fn check_history_stores(
+        &self,
+        request: Request<wire::CheckHistoryStoresRequest>,
+    ) -> Result<Response<wire::CheckHistoryStoresResponse>, Status> {
+        self.admit_member(&request, &request.get_ref().cluster)?;
+        Ok(Response::new(history_stores::check_own(&self.0.member, request.get_ref()).await))
     }
 }

@@ -1,9 +1,10 @@
 //! The leader's part in archiving: it plans pages for the worker, and drops rows only if it can read them back.
 
+use std::collections::BTreeSet;
 use std::time::Duration;
 
 use futures_util::{StreamExt, TryStreamExt, stream};
-use hansard_domain::archive::{self, ArchiveChange, PageId, Plan, StoredPage};
+use hansard_domain::archive::{self, ArchiveChange, ObjectId, PageId, Plan, StoredPage};
 use tokio::time::Instant;
 
 use crate::archive::{FetchError, PageAddress};
@@ -17,7 +18,8 @@ const MAX_CUTOFF_STEP: Duration = Duration::from_secs(7 * 86_400);
 const READ_BACK_CONCURRENCY: usize = 16;
 
 /// The limits on one call that recalls pages for the worker.
-const RECALL_PAGES: usize = 64;
+const RECALL_PAGES: u64 = 64;
+const RECALL_SCANNED_PAGES: usize = 2_000;
 const RECALL_TIME: Duration = Duration::from_secs(2);
 
 impl ShardHandle {
@@ -35,26 +37,31 @@ impl ShardHandle {
         fetches.buffer_unordered(READ_BACK_CONCURRENCY).try_collect().await
     }
 
-    /// Registers an object or archives pages. Returns the count that the change reports.
+    /// Proposes a change for the worker. Returns the count that the change reports.
     pub(crate) async fn change_archive(&self, change: &ArchiveChange) -> Result<u64, ProposeError> {
         self.require_serving()?;
         self.propose_archive_change(change).await
     }
 
-    /// Recalls some archived pages, and returns their number. It is 0 only if the shard has none.
-    pub(crate) async fn recall_some(&self) -> Result<u64, ProposeError> {
-        let pages = self.read(|rows| archive::pages(rows, None, RECALL_PAGES)).await?;
+    /// Recalls some of the pages above `after` that are in `objects`, or in any object if that is empty. Returns their
+    /// number, and where to continue.
+    pub(crate) async fn recall_some(
+        &self,
+        objects: &BTreeSet<ObjectId>,
+        after: Option<PageId>,
+    ) -> Result<(u64, Option<PageId>), ProposeError> {
+        let pages = self.read(move |rows| archive::pages(rows, after, RECALL_SCANNED_PAGES)).await?;
         let (until, mut count) = (Instant::now() + RECALL_TIME, 0);
-        for page in pages {
+        for page in pages.iter().filter(|page| objects.is_empty() || objects.contains(&page.object)) {
             // Recalls fill the disk, so they stop when messages would.
             self.ready()?;
             self.recall(page.id).await?;
             count += 1;
-            if Instant::now() >= until {
-                break;
+            if count == RECALL_PAGES || Instant::now() >= until {
+                return Ok((count, Some(page.id)));
             }
         }
-        Ok(count)
+        Ok((count, pages.last().map(|page| page.id)))
     }
 }
 

@@ -475,6 +475,13 @@ impl PeerService for ConsensusService {
     ) -> Result<Response<wire::SignRecordsResponse>, Status> {
         Err(Status::unavailable("these shards have no cluster around them"))
     }
+
+    async fn check_history_stores(
+        &self,
+        _: Request<wire::CheckHistoryStoresRequest>,
+    ) -> Result<Response<wire::CheckHistoryStoresResponse>, Status> {
+        Err(Status::unavailable("these tests archive nothing"))
+    }
 }
 
 pub(super) fn text(text: &str) -> Bytes {

@@ -58,9 +58,10 @@ fn exported_metrics_match_the_documented_metrics() {
     }
     for row in rows {
         // A metric with a `reason` or `outcome` label appears only after its first sample, and a scan metric only if
-        // there is a virus scanner. Likewise, this cluster runs no part of the digest worker.
+        // there is a virus scanner. Likewise, this cluster runs no part of the digest worker, and does not archive.
         let needs_sample = matches!(row[2], "reason" | "endpoint, outcome");
-        let needs_worker = row[0].starts_with("hansard_scan_") || row[0] == "hansard_digest_part_running";
+        let needs_worker = ["hansard_scan_", "hansard_worker_archive_"].iter().any(|prefix| row[0].starts_with(prefix))
+            || row[0] == "hansard_digest_part_running";
         assert!(
             needs_sample || needs_worker || shown.contains(row[0]),
             "{} is in docs/operate/metrics.md but is not exported",

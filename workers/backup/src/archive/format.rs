@@ -1,6 +1,6 @@
 //! The format of archived history in a store.
 //!
-//! An object is a concatenation of encrypted pages, and is named `history/SHARD/SHA256`. It has no index, because the
+//! An object is a concatenation of encrypted pages, and its name ends with its SHA-256. It has no index, because the
 //! shard's rows hold each page's position and key.
 //!
 //! A page is `version u8 ‖ AES-256-GCM(DEFLATE(rows))`. The version and the shard's id are the associated data. Each
@@ -17,6 +17,7 @@ use flate2::Compression;
 use flate2::read::DeflateDecoder;
 use flate2::write::DeflateEncoder;
 use hansard_domain::ShardId;
+use hansard_domain::archive::object_folder;
 use hansard_node::PageAddress;
 use hansard_runtime::Entropy;
 
@@ -34,8 +35,14 @@ fn sha256(bytes: &[u8]) -> String {
     HEXLOWER.encode(digest(&SHA256, bytes).as_ref())
 }
 
-/// Encrypts each page with a new key. Returns the object, and the pages' addresses in the same order.
-pub(super) fn pack(shard: ShardId, pages: &[Bytes], entropy: &dyn Entropy) -> Result<(Bytes, Vec<PageAddress>)> {
+/// Encrypts each page with a new key. Returns the object, and the pages' addresses in the same order. The object
+/// belongs in the stores of `site`.
+pub(super) fn pack(
+    shard: ShardId,
+    site: &str,
+    pages: &[Bytes],
+    entropy: &dyn Entropy,
+) -> Result<(Bytes, Vec<PageAddress>)> {
     let (mut object, mut addresses) = (Vec::new(), Vec::new());
     for rows in pages {
         ensure!(rows.len() <= MAX_PAGE_BYTES, "a page of {} bytes is too large to archive", rows.len());
@@ -51,7 +58,7 @@ pub(super) fn pack(shard: ShardId, pages: &[Bytes], entropy: &dyn Entropy) -> Re
         object.push(VERSION);
         object.append(&mut page);
     }
-    let name = format!("history/{shard}/{}", sha256(&object));
+    let name = object_folder(shard, site) + &sha256(&object);
     addresses.iter_mut().for_each(|address| address.object.clone_from(&name));
     Ok((object.into(), addresses))
 }
@@ -102,7 +109,7 @@ mod tests {
     #[test]
     fn pages_are_compressed_and_each_has_its_own_key() {
         let pages = [Bytes::from("the same words ".repeat(1_000)), Bytes::from("the same words ".repeat(1_000))];
-        let (object, addresses) = pack(SHARD, &pages, &OsEntropy).unwrap();
+        let (object, addresses) = pack(SHARD, "", &pages, &OsEntropy).unwrap();
         assert!(object.len() < 1_000, "{} bytes", object.len());
         assert_ne!(addresses[0].key, addresses[1].key);
         for (address, rows) in addresses.iter().zip(pages) {
@@ -113,7 +120,7 @@ mod tests {
 
     #[test]
     fn changed_truncated_or_misplaced_page_is_refused() {
-        let (object, addresses) = pack(SHARD, &[Bytes::from_static(b"rows")], &OsEntropy).unwrap();
+        let (object, addresses) = pack(SHARD, "", &[Bytes::from_static(b"rows")], &OsEntropy).unwrap();
         let address = addresses[0].clone();
         for at in 0..object.len() {
             let mut changed = object.to_vec();
