@@ -42,7 +42,7 @@ fn status(cluster: &Cluster) -> GetClusterStatusResponse {
 }
 
 /// Makes a request as soon as the cluster has noticed the failure, and has it approved. Returns its warnings.
-async fn two_operators(cluster: &Cluster, args: &[&str]) -> String {
+pub async fn two_operators(cluster: &Cluster, args: &[&str]) -> String {
     let mut requested = None;
     eventually("the request is accepted", || {
         let output = cluster.try_run("alice", BOSTON, &[args, &["--output", "json"]].concat());

@@ -207,7 +207,7 @@ async fn node_without_an_office_gets_no_entries(cluster: &Cluster, Confined { na
     let follower = voters(cluster, name).into_iter().find(|voter| *voter != leader).unwrap();
     let index = cluster.ready.nodes.iter().position(|node| node.id == follower).unwrap();
     let (node, process) = (&cluster.ready.nodes[index], format!("node{}", index + 1));
-    issue_without_office(&cluster.data().join("dev"), &process);
+    reissue(&cluster.data().join("dev"), &process, &[Role::Node.dns_name()]);
     cluster.kill(node.pid);
     let text = format!("{MARKER}-withheld");
     cluster.run("carol", BANGALORE, &["send", room, &text]);
@@ -222,13 +222,14 @@ async fn node_without_an_office_gets_no_entries(cluster: &Cluster, Confined { na
     assert!(retried.contains("an earlier attempt"), "{retried}");
 }
 
-fn issue_without_office(dev: &Path, process: &str) {
+/// Replaces a process's certificate with one that has these DNS names.
+pub fn reissue(dev: &Path, process: &str, names: &[&str]) {
     let mut authority = CertificateParams::default();
     authority.distinguished_name = rcgen::DistinguishedName::new();
     authority.distinguished_name.push(DnType::CommonName, "Hansard development authority");
     let authority_key = KeyPair::from_pem(&std::fs::read_to_string(dev.join("ca.key")).unwrap()).unwrap();
     let key = KeyPair::from_pem(&std::fs::read_to_string(dev.join(format!("{process}.key"))).unwrap()).unwrap();
-    let params = CertificateParams::new([Role::Node.dns_name().to_owned()]).unwrap();
+    let params = CertificateParams::new(Vec::from_iter(names.iter().map(ToString::to_string))).unwrap();
     let certificate = params.signed_by(&key, &Issuer::new(authority, authority_key)).unwrap();
     std::fs::write(dev.join(format!("{process}.pem")), certificate.pem()).unwrap();
 }
@@ -267,7 +268,7 @@ fn found_at(cluster: &Cluster, site: &str, text: &str) -> Vec<PathBuf> {
     nodes.chain([cluster.data().join(format!("search-{site}"))]).flat_map(|folder| files_with(&folder, text)).collect()
 }
 
-fn files_under(folder: &Path) -> Vec<PathBuf> {
+pub fn files_under(folder: &Path) -> Vec<PathBuf> {
     let entries = std::fs::read_dir(folder).into_iter().flatten().flatten().map(|entry| entry.path());
     entries.flat_map(|path| if path.is_dir() { files_under(&path) } else { vec![path] }).collect()
 }
