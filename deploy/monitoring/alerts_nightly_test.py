@@ -38,6 +38,9 @@ TEST_THRESHOLDS = {
     "BackupsStopped": [("> 6 * 3600", "> 10")],
     "BackupDrillMissing": [("> 8 * 86400", "> 10")],
     "WebhooksWaiting": [("> 300", "> 5")],
+    "ArchiveBehind": [("> 86400", "> 15")],
+    "ArchiveCopiesRepaired": [("[1d]", "[1h]"), ("offset 1d", "offset 10s")],
+    "ArchiveFetchesFail": [("> 5", "> 0")],
 }
 # The rule that the runbook recommends to a company that does not monitor backups.
 BACKUPS_UNWATCHED = """
@@ -311,6 +314,43 @@ def backup_gap(company: Company) -> None:
     company.expect_silence("there is no further gap")
 
 
+def archive(company: Company) -> None:
+    offices, stores = company.offices, [company.folder / "history", company.folder / "mirror"]
+    for store in stores:
+        store.mkdir()
+    places = ",".join(map(str, stores))
+    company.process["boston"].settings["history_stores"] = places
+    command = ["backup", "--store", f"{company.folder}/backups", "--archive", "0s"]
+    worker = offices.add_worker("archiver", command, history_stores=places, metrics_listen=address())
+    company.start()
+    room = offices.create_room("talk")
+    for _ in range(300):
+        offices.send(room, os.urandom(500).hex())
+    (stores[1] / "history").touch()
+    worker.start()
+    company.expect("the mirror refuses writes", "ArchiveBehind")
+    (stores[1] / "history").unlink()
+    wait("history is archived", lambda: company.query("hansard_node_shard_archived_entries > 0"), worker.log.read_text)
+    company.expect_silence("both stores are intact")
+    second = max(stores[1].glob("history/*/*"), key=lambda path: path.stat().st_size)
+    first, intact = stores[0] / second.relative_to(stores[1]), second.read_bytes()
+    second.unlink()
+    company.expect("the mirror loses an object", "ArchiveCopiesRepaired")
+    company.ignored.add("ArchiveCopiesRepaired")
+    worker.kill()
+    for copy in (first, second):
+        copy.write_bytes(intact[: len(intact) // 2])
+    worker.start()
+    reading = company.repeat_in_background(lambda: offices.call("MessageService/ListHistory", room=room, pageSize=200), 1)
+    company.expect("both copies lose their later pages", "ArchiveFetchesFail ArchiveObjectsLost")
+    reading.set()
+    for copy in (first, second):
+        copy.unlink()
+    company.expect("both copies are deleted", "ArchiveUnreadable ArchiveObjectsLost")
+    first.write_bytes(intact)
+    company.expect_silence("one copy is recovered")
+
+
 def webhooks(company: Company) -> None:
     offices, policy = company.offices, company.folder / "policy.toml"
     company.start()
@@ -429,7 +469,7 @@ def damage(company: Company) -> None:
 STEPS = {
     step.__name__: step
     for step in (
-        *(replicas, growth, redundancy, feed, neighbours, backups, backup_gap),
+        *(replicas, growth, redundancy, feed, neighbours, backups, backup_gap, archive),
         *(webhooks, pushes, releases, clocks, disk, damage),
     )
 }

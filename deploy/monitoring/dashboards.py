@@ -133,7 +133,7 @@ OVERVIEW = Dashboard(
 NODES = Dashboard(
     uid="hansard-nodes",
     title="Hansard: nodes and disks",
-    description="Write latency, disk usage and process resources.",
+    description="Write latency, disk usage, archived history and process resources.",
     rows={
         "Latency (p99)": [
             Panel("Log fsync", {PROCESS_LEGEND: p99("hansard_node_fsync_seconds", PROCESS_LABELS)}, unit="s"),
@@ -160,6 +160,40 @@ NODES = Dashboard(
                     f"{PROCESS_LEGEND} state": by_name("hansard_node_state_bytes"),
                 },
                 unit="bytes",
+            ),
+        ],
+        "Archived history": [
+            Panel(
+                "Size in each history store",
+                {"shard {{name}}": f"max by (shard) (hansard_node_shard_archive_bytes) {WITH_SHARD_NAME}"},
+                unit="bytes",
+            ),
+            Panel(
+                "Archived entries",
+                {"shard {{name}}": f"max by (shard) (hansard_node_shard_archived_entries) {WITH_SHARD_NAME}"},
+            ),
+            Panel(
+                "Page reads from the stores",
+                {
+                    "all": f"sum(rate(hansard_node_archive_fetches_total[{RATE}]))",
+                    "failed": f"sum(rate(hansard_node_archive_fetch_failures_total[{RATE}]))",
+                },
+                unit="ops",
+            ),
+            Panel("Page cache", {PROCESS_LEGEND: by_name("hansard_node_archive_cache_bytes")}, unit="bytes"),
+            Panel(
+                "Time since the last complete pass",
+                {"": "time() - min(hansard_worker_archive_last_success_timestamp_seconds)"},
+                unit="s",
+                description="Passes are at most six hours apart. Empty if archiving is off.",
+            ),
+            Panel(
+                "Archiving problems",
+                {
+                    "failures in a day": "sum(increase(hansard_worker_archive_failures_total[1d]))",
+                    "copies repaired in a day": "sum(increase(hansard_worker_archive_repaired_copies_total[1d]))",
+                    "lost objects": "sum(hansard_worker_archive_lost_objects)",
+                },
             ),
         ],
         "Resources": [

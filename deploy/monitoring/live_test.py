@@ -33,7 +33,7 @@ class Cluster:
     def __init__(self, program: str, folder: pathlib.Path) -> None:
         self.program, self.data, self.ready_file = program, folder / "data", folder / "ready.json"
         command = [program, "dev", "--nodes", "3", "--routers", "2", "--shards", "3", "--data", str(self.data)]
-        command += ["--ready-file", str(self.ready_file), "--exit-with-parent"]
+        command += ["--archive", "90d", "--ready-file", str(self.ready_file), "--exit-with-parent"]
         with open(folder / "dev.log", "wb") as log:
             self.process = subprocess.Popen(command, stdin=subprocess.PIPE, stdout=log, stderr=log)
         wait("the cluster is ready", self.ready_file.exists)

@@ -16,6 +16,7 @@ NIGHTLY = {
     *("NoBackupsForADay", "BackupMissing", "BackupDrillMissing", "UnitFailed", "WebhooksWaiting", "PushesFailing"),
     *("FeedHoles", "ReleasesMixed", "ClocksNotBelieved", "SignaturesOld", "LeaversHeld", "TooFewShards"),
     *("RedundancyLow", "ShardsForming", "DiskDamaged", "DiskRepaired", "ErasureOverdue", "BackupGap"),
+    *("ArchiveUnreadable", "ArchiveFetchesFail", "ArchiveObjectsLost", "ArchiveCopiesRepaired", "ArchiveBehind"),
 }
 # Alerts that depend on the machine's disk, which other tests share.
 MACHINE_ALERTS = {"FsyncSlow", "DiskStalled", "DiskFillsUp"}

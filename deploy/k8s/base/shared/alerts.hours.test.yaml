@@ -225,3 +225,24 @@ tests:
       - expr: count(ALERTS{alertname="HansardTooFewShards",alertstate="firing"})
         eval_time: 330m
         exp_samples: [{labels: '{}', value: 1}]
+  # Archiving works in one cluster, has stopped in another, and has never succeeded in a third. Copies are repaired
+  # after an hour in the first, and before the first scrape in the second.
+  - interval: 5m
+    input_series:
+      - {series: 'hansard_worker_archive_last_success_timestamp_seconds{cluster="good",instance="w"}', values: '0x11 3600x71 25200x71 46800x71 68400x71 90000x20'}
+      - {series: 'hansard_worker_archive_last_success_timestamp_seconds{cluster="stopped",instance="w"}', values: '600x320'}
+      - {series: 'hansard_worker_archive_last_success_timestamp_seconds{cluster="never",instance="w"}', values: '0x320'}
+      - {series: 'hansard_worker_archive_repaired_copies_total{cluster="good",instance="w"}', values: '0x11 1x308'}
+      - {series: 'hansard_worker_archive_repaired_copies_total{cluster="stopped",instance="w"}', values: '3x320'}
+      - {series: 'hansard_worker_archive_repaired_copies_total{cluster="never",instance="w"}', values: '0x320'}
+    promql_expr_test:
+      - expr: &archive count by (alertname, cluster) (ALERTS{alertname=~"HansardArchive.*"})
+        eval_time: 23h
+        exp_samples:
+          - {labels: '{alertname="HansardArchiveCopiesRepaired",cluster="good"}', value: 1}
+          - {labels: '{alertname="HansardArchiveCopiesRepaired",cluster="stopped"}', value: 1}
+      - expr: *archive
+        eval_time: 26h
+        exp_samples:
+          - {labels: '{alertname="HansardArchiveBehind",cluster="stopped"}', value: 1}
+          - {labels: '{alertname="HansardArchiveBehind",cluster="never"}', value: 1}

@@ -149,6 +149,35 @@ tests:
           - {labels: '{alertname="HansardDiskDamaged"}', value: 1}
           - {labels: '{alertname="HansardDiskRepaired"}', value: 2}
           - {labels: '{alertname="HansardErasureOverdue"}', value: 1}
+  # n0 loses its stores, n1 fails to read one object, and n2 has a single failure.
+  - interval: 1m
+    input_series:
+      - {series: 'hansard_node_archive_unreadable{instance="n0"}', values: '0 0 1x8 0x10'}
+      - {series: 'hansard_node_archive_unreadable{instance="n1"}', values: '0x20'}
+      - {series: 'hansard_node_archive_fetch_failures_total{instance="n0"}', values: '0+10x10 100x9'}
+      - {series: 'hansard_node_archive_fetch_failures_total{instance="n1"}', values: '0 0 10x18'}
+      - {series: 'hansard_node_archive_fetch_failures_total{instance="n2"}', values: '0 0 1x18'}
+      - {series: 'hansard_build_info{instance="n0",name="node1",site="denver"}', values: '1x20'}
+      - {series: 'hansard_build_info{instance="n1",name="node2",site="denver"}', values: '1x20'}
+      - {series: 'hansard_build_info{instance="n2",name="node3",site="denver"}', values: '1x20'}
+    promql_expr_test:
+      - expr: &reads count by (alertname, name) (ALERTS{alertname=~"HansardArchive.*",alertstate="firing"})
+        eval_time: 6m
+        exp_samples: []
+      - expr: *reads
+        eval_time: 8m
+        exp_samples:
+          - {labels: '{alertname="HansardArchiveUnreadable",name="node1"}', value: 1}
+          - {labels: '{alertname="HansardArchiveFetchesFail",name="node2"}', value: 1}
+      - {expr: *reads, eval_time: 20m, exp_samples: [{labels: '{alertname="HansardArchiveFetchesFail",name="node2"}', value: 1}]}
+  # The worker finds two lost objects, which are then recovered.
+  - interval: 1m
+    input_series:
+      - {series: 'hansard_worker_archive_lost_objects{instance="w"}', values: '0 0 2 2 0'}
+    promql_expr_test:
+      - {expr: &lost 'count(ALERTS{alertname="HansardArchiveObjectsLost"})', eval_time: 1m, exp_samples: []}
+      - {expr: *lost, eval_time: 2m, exp_samples: [{labels: '{}', value: 1}]}
+      - {expr: *lost, eval_time: 4m, exp_samples: []}
   # A backup finds a gap.
   - interval: 1m
     input_series:

@@ -478,6 +478,53 @@ spec:
             runbook_url: https://docs.example.com/hansard/runbook/HansardSignaturesOld.md
             summary: The virus scanner's signatures are {{ $value | humanizeDuration }} old.
             description: The scanner may miss new malware. Check its update service (freshclam for ClamAV).
+    - name: hansard-archive
+      rules:
+        - alert: HansardArchiveUnreadable
+          expr: (hansard_node_archive_unreadable == 1) * on (cluster, instance) group_left (name, site) hansard_build_info
+          for: 5m
+          labels: {severity: page}
+          annotations:
+            runbook_url: https://docs.example.com/hansard/runbook/HansardArchiveUnreadable.md
+            summary: Node {{ $labels.name }} in {{ $labels.site }} cannot read archived history.
+            description: Old messages are unavailable, but sending works. `hansard cluster status` shows the reason.
+        # Reports the failures that the nodes' own checks miss, such as those of a single object.
+        - alert: HansardArchiveFetchesFail
+          expr: >-
+            (increase(hansard_node_archive_fetch_failures_total[1h]) > 5
+            unless on (cluster, instance) max_over_time(hansard_node_archive_unreadable[1h]) == 1)
+            * on (cluster, instance) group_left (name, site) hansard_build_info
+          for: 5m
+          labels: {severity: ticket}
+          annotations:
+            runbook_url: https://docs.example.com/hansard/runbook/HansardArchiveFetchesFail.md
+            summary: Some reads of archived history fail on {{ $labels.name }} in {{ $labels.site }}.
+            description: A store may be slow, or an object may be damaged. The node's log names the object.
+        - alert: HansardArchiveObjectsLost
+          expr: sum by (cluster) (hansard_worker_archive_lost_objects) > 0
+          labels: {severity: page}
+          annotations:
+            runbook_url: https://docs.example.com/hansard/runbook/HansardArchiveObjectsLost.md
+            summary: No history store has an intact copy of {{ $value }} archived objects.
+            description: Their messages cannot be read. Recover the objects before the stores' old versions expire.
+        # The second line covers repairs before a worker's first scrape.
+        - alert: HansardArchiveCopiesRepaired
+          expr: >-
+            count by (cluster) (increase(hansard_worker_archive_repaired_copies_total[1d]) > 0
+            or (hansard_worker_archive_repaired_copies_total > 0 unless last_over_time(hansard_worker_archive_repaired_copies_total[1d] offset 1d)))
+          labels: {severity: ticket}
+          annotations:
+            runbook_url: https://docs.example.com/hansard/runbook/HansardArchiveCopiesRepaired.md
+            summary: A history store had missing or damaged objects.
+            description: The worker has repaired those that it found, but the store may be losing data. Check the store.
+        # Passes are at most six hours apart. Before its first pass, a worker reports the time of its start.
+        - alert: HansardArchiveBehind
+          expr: time() - min by (cluster) (hansard_worker_archive_last_success_timestamp_seconds) > 86400
+          labels: {severity: ticket}
+          annotations:
+            runbook_url: https://docs.example.com/hansard/runbook/HansardArchiveBehind.md
+            summary: No archiving pass has succeeded for {{ $value | humanizeDuration }}.
+            description: The nodes' disks grow, and archived objects may go unverified. Read the backup worker's log.
     - name: hansard-routers
       rules:
         - alert: HansardNoRouters
