@@ -26,7 +26,9 @@ CHART = DEPLOY / "helm/hansard"
 K8S = DEPLOY / "k8s"
 # The optional parts of the chart, each with its files in deploy/k8s/components.
 PARTS = {
+    "archive": ["archive/network-policy.yaml"],
     "backup": ["backup/settings.yaml", "backup/backup.yaml"],
+    "backup-worker": ["backup-worker/worker.yaml"],
     "cert-manager": ["cert-manager/authority.yaml", "cert-manager/certificates.yaml"],
     "digest": ["digest/settings.yaml", "digest/digest.yaml"],
     "gateway": ["gateway/gateway.yaml"],
@@ -44,7 +46,7 @@ MONITORING = ["pod-monitor.yaml", "rules.yaml", "dashboards/hansard.json", "dash
 # Values that are passed to Kubernetes unchanged, so the schema accepts any object.
 FREE_FORM = {"resources", "nodeSelector", "affinity", "annotations"}
 # The values that the chart of release 0.4.0 did not have, so that `helm upgrade --reuse-values` leaves them unset.
-ADDED_VALUES = ["host", "zones", "office", "rotation", "restore", "jobs", "loadTest"]
+ADDED_VALUES = ["host", "zones", "office", "archive", "rotation", "restore", "jobs", "loadTest"]
 # The schemas that do not follow from a default, by section and key.
 SCHEMAS = {
     ("", "host"): {"type": "string", "pattern": "^([a-z0-9]([a-z0-9.-]*[a-z0-9])?)?$"},
@@ -52,6 +54,11 @@ SCHEMAS = {
     ("office", "name"): {"type": "string", "pattern": "^([a-z0-9]([a-z0-9-]{0,30}[a-z0-9])?)?$"},
     ("office", "seeds"): {"type": "object", "additionalProperties": {"type": "integer", "minimum": 0}},
     ("routers", "maxReplicas"): {"type": ["integer", "null"]},
+    ("archive", "stores"): {"type": "array", "items": {"type": "string", "pattern": "^([^:=,]+=)?(s3://[^,]+|claim:[a-z0-9][a-z0-9.-]*)$"}, "uniqueItems": True},
+    ("archive", "after"): {"type": "string", "pattern": "^[0-9]+[smhd]$"},
+    ("archive", "keepUnused"): {"type": "string", "pattern": "^([0-9]+[smhd])?$"},
+    ("archive", "nodeSecret"): {"type": "string", "minLength": 1},
+    ("archive", "cacheMiB"): {"type": "integer", "minimum": 16},
     ("rotation", "ca"): {"type": "integer", "minimum": 0},
     ("rotation", "clusterKey"): {"type": "integer", "minimum": 0},
     ("jobs", "enabled"): {"type": ["boolean", "null"]},

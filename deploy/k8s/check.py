@@ -1,12 +1,13 @@
 """Checks built manifests against project rules that a schema cannot express. Each finding says how to fix it."""
 
-import ipaddress
 import json
 import pathlib
 import re
 import sys
 
 import yaml
+from history import HISTORY_STORES, check_history
+from manifests import BUCKET, node_sets, of_kind, reaches, selects
 
 SETTINGS_TABLES = pathlib.Path(__file__).parents[2] / "cli/src/settings"
 PORTS = {"node": {"rpc", "health"}, "router": {"grpc", "ws", "health"}, "scan": {"health"}, "digest": {"health"}, "push": {"health"}, "webhooks": {"health"}}
@@ -23,8 +24,7 @@ DNS_SERVERS = {
     "AKS's LocalDNS": ("169.254.10.11", 53),
     "OpenShift's DNS": (("openshift-dns", {"dns.operator.openshift.io/daemonset-dns": "default"}), 5353),
 }
-# Example destinations: one for buckets and identity providers, and one for the company's LDAP server.
-BUCKET = ("203.0.113.7", 443)
+# Further example destinations.
 LDAP_SERVER = ("203.0.113.7", 636)
 API_SERVER = ("10.0.0.1", 6443)
 # Destinations that no pod may reach. The metadata service has cloud credentials, and public DNS can leak data.
@@ -55,16 +55,6 @@ def pods(documents):
     for document in documents:
         if document["kind"] in ("StatefulSet", "Deployment"):
             yield document, document["spec"]["template"]["spec"]
-
-
-def of_kind(documents, kind):
-    return {document["metadata"]["name"]: document for document in documents if document["kind"] == kind}
-
-
-def node_sets(documents):
-    """Returns the StatefulSets of nodes by name. The others are workers that run in parts."""
-    sets = of_kind(documents, "StatefulSet").items()
-    return {name: owner for name, owner in sets if owner["metadata"]["labels"]["app.kubernetes.io/component"] == "node"}
 
 
 def chart_jobs(documents):
@@ -190,10 +180,10 @@ def check_settings(name, container, config):
         for used in set(re.findall(r"\$\((\w+)\)", variable.get("value", ""))) - defined:
             yield f"{name}: {variable['name']} refers to {used}, which is not defined before it"
         defined.add(variable["name"])
-    paths = [variable["value"] for variable in container["env"] if variable.get("value", "").startswith("/")]
+    paths = [path for variable in container["env"] for path in variable.get("value", "").split(",") if path.startswith("/")]
     mounts = [mount["mountPath"] + "/" for mount in container["volumeMounts"]]
     for path in paths:
-        if not any(path.startswith(mount) for mount in mounts):
+        if not any(f"{path}/".startswith(mount) for mount in mounts):
             yield f"{name}: {path} is not mounted"
 
 
@@ -265,37 +255,6 @@ def check_office(documents):
         has_flag = any(argument.startswith("--site=") for argument in container["args"])
         if not (is_chart_job(job) or has_flag or any(variable["name"] == "HANSARD_SITE" for variable in container["env"])):
             yield f"CronJob {name}: set HANSARD_SITE, or it fails once a shard is confined"
-
-
-def selects(selector, labels):
-    """Returns whether a Kubernetes label selector matches these labels."""
-    expressions = selector.get("matchExpressions", [])
-    assert all(expression["operator"] == "In" for expression in expressions), "check.py supports only the operator In"
-    exact = all(labels.get(key) == value for key, value in selector.get("matchLabels", {}).items())
-    return exact and all(labels.get(expression["key"]) in expression["values"] for expression in expressions)
-
-
-def matches_peer(peer, destination):
-    """Returns whether a NetworkPolicy peer matches the destination."""
-    if isinstance(destination, str):
-        address, block = ipaddress.ip_address(destination), peer.get("ipBlock", {"cidr": "::/128"})
-        within = [address in ipaddress.ip_network(cidr) for cidr in [block["cidr"], *block.get("except", [])]]
-        return within[0] and not any(within[1:])
-    namespace, labels = destination
-    name = {"kubernetes.io/metadata.name": namespace}
-    return "namespaceSelector" in peer and selects(peer["namespaceSelector"], name) and selects(peer.get("podSelector", {}), labels)
-
-
-def reaches(policies, pod, destination, port):
-    """Returns whether a pod with these labels may connect to a port of the destination."""
-    for policy in policies:
-        if selects(policy["spec"]["podSelector"], pod):
-            for rule in policy["spec"].get("egress", []):
-                # A rule without ports allows all ports, and one without peers allows all destinations.
-                ports = {allowed["port"] for allowed in rule.get("ports", [])}
-                if port in (ports or {port}) and ("to" not in rule or any(matches_peer(peer, destination) for peer in rule["to"])):
-                    return True
-    return False
 
 
 def check_network(documents):
@@ -380,8 +339,9 @@ def check_restore(documents):
         job_env = {variable["name"]: variable.get("value") for variable in container["env"]}
         node = job_env["HANSARD_NAME"]
         claims = {volume["name"]: volume.get("persistentVolumeClaim", {}).get("claimName") for volume in spec["volumes"]}
-        for claim in filter(None, claims.values()):
-            if claim not in of_kind(documents, "PersistentVolumeClaim"):
+        # The operator provides the claims of history stores.
+        for volume, claim in claims.items():
+            if claim and not volume.startswith("history-") and claim not in of_kind(documents, "PersistentVolumeClaim"):
                 yield f"Job {name}: no manifest defines its claim {claim}"
         owners = [owner for set_name, owner in sets if re.fullmatch(rf"{set_name}-\d+", node)]
         if not owners or claims["data"] != f"data-{node}":
@@ -389,7 +349,7 @@ def check_restore(documents):
             continue
         node_spec = owners[0]["spec"]["template"]["spec"]
         settings = {variable["name"]: variable.get("value") for variable in node_spec["containers"][0]["env"]}
-        for variable in job_env.keys() - {"HANSARD_NAME"}:
+        for variable in job_env.keys() - {"HANSARD_NAME", HISTORY_STORES}:
             if job_env[variable] not in (settings.get(variable), str(settings.get(variable)).replace("$(HANSARD_NAME)", node)):
                 yield f"Job {name}: {variable} differs from that of {node}"
         configs = of_kind(documents, "ConfigMap").values()
@@ -401,7 +361,7 @@ def check_restore(documents):
         if spec["securityContext"] != node_spec["securityContext"] or container["securityContext"] != node_spec["containers"][0]["securityContext"]:
             yield f"Job {name}: its user or privileges differ from those of {node}"
         labels = template["metadata"]["labels"]
-        if "--store" in " ".join(container["args"]) and not reaches(policies, labels, *BUCKET):
+        if not reaches(policies, labels, *BUCKET):
             yield f"Job {name}: no NetworkPolicy lets it reach a bucket"
         if reaches(policies, labels, *FORBIDDEN[METADATA]):
             yield f"Job {name}: a NetworkPolicy lets it reach {METADATA}"
@@ -434,6 +394,7 @@ def check(documents):
     yield from check_node_addresses(documents)
     yield from check_office(documents)
     yield from check_restore([*documents, *restore_objects(documents)])
+    yield from check_history([*documents, *restore_objects(documents)])
     yield from check_chart_jobs(documents)
     yield from check_parts(documents)
     rolling = [s for s in node_sets(documents).values() if s["spec"]["updateStrategy"]["type"] != "OnDelete"]

@@ -86,7 +86,11 @@ spec:
             - {name: HANSARD_SITE, value: main}
             - {name: HANSARD_ADVERTISE, value: $(HANSARD_NAME).hansard-node:7400}
             - {name: HANSARD_DATA, value: /var/lib/hansard/data}
+            # If any history is archived.
+            #- {name: HANSARD_HISTORY_STORES, value: "s3://hansard-history?region=us-east-1"}
             #- {name: HANSARD_CLUSTER_KEY, value: /etc/hansard/key/cluster.key}
+          envFrom:
+            - secretRef: {name: hansard-backup-keys, optional: true}
           resources:
             requests: {cpu: "1", memory: 1Gi}
             limits: {memory: 4Gi}
@@ -103,3 +107,30 @@ spec:
         - {name: data, persistentVolumeClaim: {claimName: data-hansard-node-0}}
         - {name: left, persistentVolumeClaim: {claimName: hansard-left}}
         #- {name: key, secret: {secretName: hansard-cluster-key, defaultMode: 0440}}
+---
+# Lets the Job reach a bucket at any address and port, inside or outside the cluster, even without `components/backup`.
+# Only DNS queries may go to the cloud metadata address.
+apiVersion: networking.k8s.io/v1
+kind: NetworkPolicy
+metadata:
+  name: hansard-recover
+  namespace: hansard
+  labels:
+    app.kubernetes.io/name: hansard
+    app.kubernetes.io/component: worker
+spec:
+  podSelector:
+    matchLabels:
+      app.kubernetes.io/name: hansard
+      app.kubernetes.io/part-of: recover
+  policyTypes: [Ingress, Egress]
+  egress:
+    - to:
+        - namespaceSelector: {}
+        - ipBlock: {cidr: 0.0.0.0/0, except: [169.254.169.254/32]}
+        - ipBlock: {cidr: "::/0", except: ["fd00:ec2::254/128"]}
+    - to:
+        - ipBlock: {cidr: 169.254.169.254/32}
+      ports:
+        - {protocol: UDP, port: 53}
+        - {protocol: TCP, port: 53}

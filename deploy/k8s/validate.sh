@@ -33,7 +33,7 @@ YAML
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 resources: [$(realpath --relative-to="$scratch/workers" "$here/overlays/three-zone")]
-components: [$(realpath --relative-to="$scratch/workers" "$here/components/backup"), $(realpath --relative-to="$scratch/workers" "$here/components/antivirus")]
+components: [$(realpath --relative-to="$scratch/workers" "$here/components/archive"), $(realpath --relative-to="$scratch/workers" "$here/components/antivirus")]
 YAML
     echo "workers $scratch/workers"
     # An office is a copy of its overlay, with components listed in it.
@@ -95,7 +95,12 @@ count=$((count + 1))
 host=host=chat.example.com
 restore='sealed=true,restore.store=s3://old,restore.by={Ann,Bob},restore.date=2026-12-20'
 office="$host,office.name=boston,office.seeds.boston=2,office.seeds.denver=2,office.networks={10.0.0.0/8},nodes.replicas=2"
-for layout in "site:$host,$restore,loadTest.enabled=true,rotation.clusterKey=1" \
+archive='backup.worker=true,archive.enabled=true,archive.stores={claim:history,s3://history}'
+for layout in "archive:$host,$restore,backup.store=s3://chat,$archive,archive.after=365d,archive.nodeSecret=readers,archive.cacheMiB=1024" \
+    "archive-parts:$office,$workers,$parts,archive.enabled=true,archive.redundant=true,archive.stores={s3://history,boston=claim:local},archive.keepUnused=400d,archive.predecessorGone=abc" \
+    "recall:$host,zones={a,b,c},backup.store=s3://chat,backup.worker=true,archive.recall=true,archive.stores={claim:history}" \
+    "archive-paused:backup.store=s3://chat,archive.stores={s3://history}" \
+    "site:$host,$restore,loadTest.enabled=true,rotation.clusterKey=1" \
     "zones:$host,zones={a,b,c},nodes.replicas=5,routers.maxReplicas=9,rotation.ca=1,$restore,$workers" \
     "office:$office,rotation.ca=1,$restore,$workers,$parts" \
     "office-gateway:$office,certManager=true,gateway.host=chat.example.com,gateway.className=any,$workers"; do
@@ -103,12 +108,39 @@ for layout in "site:$host,$restore,loadTest.enabled=true,rotation.clusterKey=1" 
     chart "${layout#*:}" | cmp -s - "$scratch/helm-${layout%%:*}.yaml" || fail "the Helm chart renders $layout differently each time"
     count=$((count + 1))
 done
+for expected in archive:--archive=365d 'archive:name: readers' 'archive:"1073741824"' recall:--archive=off \
+    archive-parts:--history-store-is-redundant archive-parts:--keep-unused-history=400d archive-parts:--predecessor-gone=abc archive-parts:,boston=/mnt/history/local; do
+    grep -q -e "${expected#*:}" "$scratch/helm-${expected%%:*}.yaml" || fail "the Helm chart does not render $expected"
+done
+! grep -q -e --archive "$scratch/helm-archive-paused.yaml" || fail "the Helm chart archives without archive.enabled"
+! grep -q -e '- create$' "$scratch/helm-archive.yaml" || fail "the Helm chart runs the backup CronJob beside the worker"
+# Each line has values that cannot work, and a part of the error.
+while read -r values error; do
+    if chart "$values" >"$scratch/refused" 2>&1 || ! grep -q "$error" "$scratch/refused"; then
+        fail "the Helm chart must reject $values with: $error"
+    fi
+done <<REFUSED
+archive.enabled=true needs archive.stores
+archive.recall=true,archive.stores={s3://a},backup.store=s3://chat archive.recall needs backup.store and
+$archive archive.enabled needs backup.store and
+$archive,backup.store=s3://chat,archive.recall=true archive.enabled: false
+$archive,backup.store=s3://chat,archive.stores={s3://a} only copy
+$archive,backup.store=s3://chat,archive.stores={s3://a,s3://b,paris=s3://c} paris=s3://c would hold the only copy
+archive.stores={/mnt/history} stores
+archive.stores={s3://a,s3://a} stores
+archive.stores[0]=s3://a?endpoint=https://minio:9000 nodes.egress and workers.egress
+archive.stores={s3://a},archive.cacheMiB=1025 quarter
+archive.after=soon after
+nodes.settings.HANSARD_HISTORY_STORES=s3://a Set archive.stores
+REFUSED
 # `helm upgrade --reuse-values` renders the chart with the defaults of the previous one, whose image cannot run the Jobs.
 cp -r "$here/../helm/hansard" "$scratch/reused"
 "$venv/bin/python" - "$scratch/reused" <<'PYTHON'
 import pathlib, sys, yaml
 values, added = (pathlib.Path(sys.argv[1], name) for name in ("values.yaml", "files/defaults.yaml"))
-values.write_text(yaml.safe_dump({k: v for k, v in yaml.safe_load(values.read_text()).items() if k not in yaml.safe_load(added.read_text())}))
+released = {k: v for k, v in yaml.safe_load(values.read_text()).items() if k not in yaml.safe_load(added.read_text())}
+del released["backup"]["worker"]
+values.write_text(yaml.safe_dump(released))
 PYTHON
 "$helm" template hansard "$scratch/reused" --namespace hansard >"$scratch/reused-values" || fail "the Helm chart needs values that 0.4.0 lacks"
 ! grep -q 'helm.sh/hook' "$scratch/reused-values" || fail "the Helm chart runs a Job with the values of 0.4.0"
@@ -120,6 +152,10 @@ for scanner in files:none antivirus:clamd icap:icap://scanner.example.com:1344/a
         fail "the Helm chart does not install what components/${scanner%%:*} does"
     count=$((count + 1))
 done
+chart 'backup.worker=true,backup.store=s3://hansard-backup?region=us-east-1' >"$scratch/helm-backup-worker.yaml" || fail "the Helm chart can't be built with backup.worker"
+"$venv/bin/python" "$here/../helm/same.py" "$scratch/base" "$scratch/component-backup-worker.yaml" "$scratch/helm-backup-worker.yaml" ||
+    fail "the Helm chart does not install what components/backup-worker does"
+count=$((count + 1))
 for refused in antivirus.scanner=mcafee routers.replcas=3 search.parts=0 push.settings.HANSARD_PART=0/2 "${own}_ISUER=a" "${own}_WS_LISTEN=a:1" "${own}_LDAP_PASSWORD=a" nodes.settings.HANSARD_DATA=/a gateway.host=a \
     "zones={a,b}" office.name=boston rotation.clusterKey=1 loadTest.enabled=true; do
     if chart "$refused" >"$scratch/refused" 2>&1 || ! grep -q "$(echo "${refused%%=*}" | sed 's/.*\.//;s/host/className/')" "$scratch/refused"; then
@@ -166,6 +202,9 @@ refuses component-tls-at-ingress 's,kubernetes.io/ws,https,'
 refuses component-monitoring 's/port: health$/port: metrics/'
 refuses component-cert-manager 's/rotationPolicy: Never/rotationPolicy: Always/'
 refuses component-backup 's/image: hansard:.*/image: hansard/'
+refuses component-archive '/name: hansard-backup-drill$/,/^---/s/HANSARD_HISTORY_STORES/STORES/'
+refuses component-archive 's/port: 443$/port: 444/'
+refuses helm-archive 's/readOnly: false/readOnly: true/'
 refuses helm-parts 's/replicas: 4/replicas: 3/'
 refuses helm-parts 's/whenScaled: Delete/whenScaled: Retain/'
 refuses helm-zones 's/type: OnDelete/type: RollingUpdate/'

@@ -321,8 +321,9 @@ def archive(company: Company) -> None:
     places = ",".join(map(str, stores))
     company.process["boston"].settings["history_stores"] = places
     command = ["backup", "--store", f"{company.folder}/backups", "--archive", "0s"]
-    worker = offices.add_worker("archiver", command, history_stores=places, metrics_listen=address())
-    company.start()
+    metrics = address()
+    worker = offices.add_worker("archiver", [*command, "--metrics-listen", metrics], history_stores=places)
+    company.start(metrics)
     room = offices.create_room("talk")
     for _ in range(300):
         offices.send(room, os.urandom(500).hex())

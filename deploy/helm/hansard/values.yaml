@@ -113,10 +113,37 @@ ingressNamespace: ingress
 # WARNING: backups are encrypted only with `sealed: true`, and then cannot be restored without the cluster key.
 backup:
   store: ""
+  # Takes the backups with a worker instead of a CronJob. This is recommended, and implied by more than one part.
+  worker: false
   keep: 30d
   # Also backs up the attachments in `antivirus.files`. The backup's credentials must be able to read them.
   attachments: false
   parts: 1
+
+# Moves old history from the nodes to history stores. See docs/operate/archive.md#on-kubernetes.
+# WARNING: the stores then hold the only copy of old messages, and request ids are remembered for only 90 days.
+archive:
+  # The stores, nearest first. Each gets a full copy. Keep them here while the cluster or a backup has archived history.
+  #   s3://BUCKET/PREFIX?region=REGION  a bucket, to which hansard-backup-keys must allow writing
+  #   claim:NAME                        an existing ReadWriteMany PersistentVolumeClaim
+  #   SITE=s3://… or SITE=claim:NAME    a store for the shards that are confined to that site
+  stores: []
+  # Archives the history that is older than `after`. Needs `backup.worker`.
+  enabled: false
+  after: 90d
+  # Allows a single store, because it keeps several copies itself.
+  redundant: false
+  # Brings all history back to the nodes. Needs `backup.worker`.
+  recall: false
+  # The greatest age of any backup, such as 400d. Unused objects stay that long. Set it if you keep backups outside
+  # `backup.store`, or if the CronJob has ever taken one.
+  keepUnused: ""
+  # After a restore or a forced failover, the code from the worker's log. It resumes the deletion of unused objects.
+  predecessorGone: ""
+  # The Secret with the nodes' AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY. Prefer one that allows only reading.
+  nodeSecret: hansard-backup-keys
+  # Each node's memory for archived pages. It may be up to a quarter of the node's memory limit.
+  cacheMiB: 128
 
 # File attachments. Set `files` to enable them, for example to s3://BUCKET?region=REGION. Put AWS_ACCESS_KEY_ID and
 # AWS_SECRET_ACCESS_KEY in the Secret hansard-files-keys.

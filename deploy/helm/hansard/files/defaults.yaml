@@ -6,6 +6,16 @@ office:
   networks: []
   annotations: {}
   createKeys: false
+archive:
+  stores: []
+  enabled: false
+  after: 90d
+  redundant: false
+  recall: false
+  keepUnused: ''
+  predecessorGone: ''
+  nodeSecret: hansard-backup-keys
+  cacheMiB: 128
 rotation:
   ca: 0
   clusterKey: 0

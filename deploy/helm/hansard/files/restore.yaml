@@ -68,6 +68,8 @@ spec:
             - {name: HANSARD_SITE, value: main}
             - {name: HANSARD_ADVERTISE, value: $(HANSARD_NAME).hansard-node:7400}
             - {name: HANSARD_DATA, value: /var/lib/hansard/data}
+            # If any history is archived.
+            #- {name: HANSARD_HISTORY_STORES, value: "s3://hansard-history?region=us-east-1"}
             #- {name: HANSARD_CLUSTER_KEY, value: /etc/hansard/key/cluster.key}
           envFrom:
             - secretRef: {name: hansard-backup-keys, optional: true}

@@ -172,5 +172,6 @@ template:
 {{- $args := list "backup" "restore" (print "--store=" $restore.store) }}{{ range $restore.by }}{{ $args = append $args (print "--by=" .) }}{{ end }}
 {{- $_ := mergeOverwrite $container (dict "image" $values.image "args" (concat $args $restore.args) "env" $env "volumeMounts" $mounts "resources" (deepCopy $nodes.resources)) }}
 {{- $_ := set $pod "volumes" $volumes }}
+{{- include "hansard.historyStores" (list $values $pod false) }}
 {{- toJson (dict "id" (toJson (list $restore.store $restore.date $restore.args) | sha256sum) "date" $restore.date "claim" $claim "job" $job) }}
 {{- end }}

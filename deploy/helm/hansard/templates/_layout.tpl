@@ -19,6 +19,8 @@ values that the previous chart did not have.
 {{- if and $values.zones (lt (len $values.zones) 3) }}{{ fail "zones needs at least three names, because two zones cannot survive the loss of either" }}{{ end }}
 {{- if and $values.rotation.clusterKey (not $values.sealed) }}{{ fail "rotation.clusterKey needs `sealed: true`" }}{{ end }}
 {{- if and $values.rotation.ca $values.certManager }}{{ fail "rotation.ca cannot replace the CA of cert-manager" }}{{ end }}
+{{- if gt (int ($values.backup.parts | default 1)) 1 }}{{ $_ := set $values.backup "worker" true }}{{ end }}
+{{- include "hansard.checkArchive" $values }}
 {{- with $values.office.name }}
   {{- if $values.zones }}{{ fail "office.name and zones exclude each other" }}{{ end }}
   {{- if $values.ingress.host }}{{ fail "office.name does not support ingress.host: use gateway.host, or the office's load balancer" }}{{ end }}

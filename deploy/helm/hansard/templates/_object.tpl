@@ -14,7 +14,7 @@
     {{- $_ := set $spec.template.metadata.annotations "checksum/settings" (include "hansard.settings" (list $root $part) | sha256sum) }}
   {{- end }}
   {{- /* A worker reads its ConfigMap only at startup, so a change of its values must replace its pod. */}}
-  {{- with get (dict "hansard-files" $values.antivirus "hansard-scan" $values.antivirus "hansard-digest" $values.digest "hansard-push" $values.push "hansard-webhooks" $values.webhooks) $name }}
+  {{- with get (dict "hansard-backup" $values.backup "hansard-files" $values.antivirus "hansard-scan" $values.antivirus "hansard-digest" $values.digest "hansard-push" $values.push "hansard-webhooks" $values.webhooks) $name }}
     {{- $_ := merge $spec.template.metadata (dict "annotations" (dict "checksum/settings" (toJson . | sha256sum))) }}
   {{- end }}
   {{- /* Nodes read the cluster key only at startup. In an office, no Job replaces the pods for a new CA. */}}
@@ -25,15 +25,15 @@
     {{- $_ := merge $spec.template.metadata (dict "annotations" (dict "hansard.internal/ca-rotation" (toString (int $values.rotation.ca)))) }}
   {{- end }}
   {{- include "hansard.pod" (list $root $part $spec.template.spec) }}
+  {{- if eq $part "nodes" }}{{ include "hansard.archiveReader" (list $values $spec.template.spec) }}{{ end }}
+  {{- if eq $name "hansard-backup" }}
+    {{- include "hansard.attachments" (list $values $spec.template.spec) }}{{ include "hansard.archiveWriter" (list $values $spec.template) }}
+  {{- end }}
   {{- range $spec.volumeClaimTemplates }}{{ include "hansard.claim" (list .spec $section) }}{{ end }}
 {{- else if eq $kind "CronJob" }}
-  {{- include "hansard.pod" (list $root $part $spec.jobTemplate.spec.template.spec) }}
-  {{- if and (eq $name "hansard-backup") $values.backup.attachments }}
-    {{- $container := first $spec.jobTemplate.spec.template.spec.containers }}
-    {{- $args := append $container.args (print "--files=" (required "backup.attachments needs antivirus.files" $values.antivirus.files)) }}
-    {{- with $values.antivirus.siteFiles }}{{ $args = append $args (print "--site-files=" (join "," .)) }}{{ end }}
-    {{- $_ := set $container "args" $args }}
-  {{- end }}
+  {{- $pod := $spec.jobTemplate.spec.template.spec }}{{ include "hansard.pod" (list $root $part $pod) }}
+  {{- if eq $name "hansard-backup" }}{{ include "hansard.attachments" (list $values $pod) }}{{ end }}
+  {{- if eq $name "hansard-backup-drill" }}{{ include "hansard.historyStores" (list $values $pod false) }}{{ end }}
 {{- else if eq $kind "PersistentVolumeClaim" }}
   {{- include "hansard.claim" (list $spec $values.search) }}
 {{- else if eq $kind "HorizontalPodAutoscaler" }}
@@ -60,7 +60,7 @@
   {{- $_ := set $spec "ingressClassName" (required "ingress.className is required: set it to an IngressClass in your cluster" $values.ingress.className) }}
   {{- $_ := set (first $spec.rules) "host" $host }}{{ $_ := set (first $spec.tls) "hosts" (list $host) }}
 {{- end }}
-{{- if has $kind (list "Deployment" "CronJob") }}{{ include "hansard.parts" (list $root $object) }}{{ end }}
+{{- if eq $kind "Deployment" }}{{ include "hansard.parts" (list $root $object) }}{{ end }}
 {{- /* The parts of the search worker have their own claims. */}}
 {{- if not (and (eq $kind "PersistentVolumeClaim") (gt (int ($values.search.parts | default 1)) 1)) }}{{ toYaml $object }}{{ end }}
 {{- end }}
@@ -105,6 +105,16 @@
     {{- $volumes = append $volumes (dict "name" "cluster-key" "secret" (dict "secretName" "hansard-cluster-key" "defaultMode" 288)) }}
   {{- end }}
   {{- $_ := set $container "volumeMounts" $mounts }}{{ $_ := set $pod "volumes" $volumes }}
+{{- end }}
+{{- end }}
+
+{{/* Adds attachments to the backups, if the values ask for it. Arguments: the values and the pod spec. */}}
+{{- define "hansard.attachments" }}
+{{- $values := index . 0 }}{{ $container := first (index . 1).containers }}
+{{- if $values.backup.attachments }}
+  {{- $args := append $container.args (print "--files=" (required "backup.attachments needs antivirus.files" $values.antivirus.files)) }}
+  {{- with $values.antivirus.siteFiles }}{{ $args = append $args (print "--site-files=" (join "," .)) }}{{ end }}
+  {{- $_ := set $container "args" $args }}
 {{- end }}
 {{- end }}
 

@@ -1,5 +1,5 @@
 {{/*
-Runs a worker in parts, if its values ask for more than one. Its Deployment or CronJob then becomes a StatefulSet, in
+Runs a worker in parts, if its values ask for more than one. Its Deployment then becomes a StatefulSet, in
 which each pod's ordinal is its part. Arguments: the root context and the object.
 */}}
 {{- define "hansard.parts" }}
@@ -9,15 +9,7 @@ which each pod's ordinal is its part. Arguments: the root context and the object
 {{- /* `helm upgrade --reuse-values` from a chart without parts leaves the value unset. */}}
 {{- $parts := int ($section.parts | default 1) }}
 {{- if gt $parts 1 }}
-  {{- $template := eq $object.kind "CronJob" | ternary (dig "jobTemplate" "spec" "template" dict $object.spec) $object.spec.template }}
-  {{- $pod := $template.spec }}{{ $container := first $pod.containers }}
-  {{- if eq $worker "backup" }}
-    {{- $_ := set $template.metadata.labels "app.kubernetes.io/part-of" "backup" }}
-    {{- $_ := set $template.metadata "annotations" (dict "checksum/settings" (toJson $section | sha256sum)) }}
-    {{- $_ := unset $pod "restartPolicy" }}
-    {{- $_ := merge $pod (dict "serviceAccountName" $name "terminationGracePeriodSeconds" 120) }}
-    {{- $_ := set $container "args" (concat (list "worker" "backup" "--every=5m") (slice $container.args 2)) }}
-  {{- end }}
+  {{- $template := $object.spec.template }}{{ $pod := $template.spec }}{{ $container := first $pod.containers }}
   {{- $ordinal := dict "fieldRef" (dict "fieldPath" "metadata.labels['apps.kubernetes.io/pod-index']") }}
   {{- $_ := set $container "env" (append $container.env (dict "name" "ORDINAL" "valueFrom" $ordinal)) }}
   {{- $_ := set $container "args" (append $container.args (printf "--part=$(ORDINAL)/%d" $parts)) }}

@@ -81,6 +81,9 @@ HANSARD_METRICS_LISTEN: probes and scrapes depend on this port
 {{- if eq . "nodes" }}
 HANSARD_DATA: the data volume is mounted at a fixed path
 HANSARD_LISTEN: Services and NetworkPolicies depend on this port
+HANSARD_ARCHIVE: the backup worker archives. Set archive.enabled
+HANSARD_HISTORY_STORES: drills and restores need the stores too. Set archive.stores
+HANSARD_HISTORY_CACHE_BYTES: set archive.cacheMiB
 {{- else }}
 HANSARD_GRPC_LISTEN: Services and NetworkPolicies depend on this port
 HANSARD_WS_LISTEN: Services and NetworkPolicies depend on this port

@@ -17,6 +17,7 @@
 {{- $parts := dict "backup" .Values.backup.store "search" .Values.search.enabled "digest" .Values.digest.settings "push" .Values.push.settings }}
 {{- $parts = merge $parts (dict "sign-in" $outside "gateway" .Values.gateway.host "ingress" .Values.ingress.host) }}
 {{- $parts = merge $parts (dict "cert-manager" .Values.certManager "router-hpa" .Values.routers.maxReplicas) }}
+{{- $parts = merge $parts (dict "backup-worker" (and .Values.backup.store .Values.backup.worker) "archive" (contains "s3://" (join "," .Values.archive.stores))) }}
 {{- /* `helm upgrade --reuse-values` from a chart without webhooks leaves the section unset. */}}
 {{- $_ := set $parts "webhooks" (get (.Values.webhooks | default dict) "settings") }}
 {{- $scanner := .Values.antivirus.scanner }}
@@ -25,23 +26,14 @@
 {{- range $part, $wanted := $parts }}
 {{- if $wanted }}
 {{- range splitList "\n---\n" ($.Files.Get (printf "files/%s.yaml" $part)) }}
-{{- /* Only one office creates the CA. */}}
 {{- $object := fromYaml . }}
-{{- if not (and $.Values.office.name (not $.Values.office.createKeys) (eq $object.kind "Certificate") $object.spec.isCA) }}
+{{- $isOtherOfficesCa := and $.Values.office.name (not $.Values.office.createKeys) (eq $object.kind "Certificate") $object.spec.isCA }}
+{{- $isReplacedByWorker := and $.Values.backup.worker (eq $object.kind "CronJob") (eq $object.metadata.name "hansard-backup") }}
+{{- if not (or $isOtherOfficesCa $isReplacedByWorker) }}
 {{- include "hansard.objects" (list $ .) }}
 {{- end }}
 {{- end }}
 {{- end }}
-{{- end }}
-{{- if and .Values.backup.store (gt (int (.Values.backup.parts | default 1)) 1) }}
----
-apiVersion: v1
-kind: ServiceAccount
-metadata:
-  name: hansard-backup
-  namespace: {{ .Release.Namespace }}
-  labels: {app.kubernetes.io/name: hansard, app.kubernetes.io/component: worker}
-automountServiceAccountToken: false
 {{- end }}
 {{- range $part, $component := dict "nodes" "node" "routers" "router" "workers" "worker" }}
 {{- with (index $.Values $part).egress }}
