@@ -24,12 +24,14 @@ use crate::model::link_preview::PreviewRow;
 use crate::model::member::Member;
 use crate::model::reactions::{decode_kinds, decode_own, encode_kinds, encode_own};
 use crate::model::room::Room;
+use crate::model::row::TimeRow;
 use crate::model::row::{Row, SeqRow};
 use crate::model::schedule::Schedule;
 use crate::model::thread::Thread;
 use crate::model::{mentions, pins};
 use crate::proposal::review::ReviewItem;
 use crate::quota::DailyCounts;
+use crate::read::expiring_requests;
 use crate::read::office::{OfficeState, Partition};
 use crate::read::saved;
 use crate::store::keys;
@@ -150,6 +152,7 @@ pub fn row(table: Table, key: &[u8], bytes: &Bytes) -> Result<Vec<u8>, CodecErro
         | Table::ContentKey => bytes.to_vec(),
         Table::Rescue | Table::RescuedShard | Table::RescueCount => meta::failover_row(table, bytes)?,
         Table::Keeping if key == group_link::KEY => Vec::<group_link::GroupLink>::decode(bytes)?.encode(),
+        Table::Keeping if key == expiring_requests::EXPIRED_KEY => TimeRow::decode(bytes)?.encode(),
         Table::Stopped => throttle::SendBlock::decode(bytes)?.encode(),
         Table::Book | Table::Contact | Table::ContactAsk => meta::policy_row(table, key, bytes)?,
         _ => meta::row(table, bytes)?,

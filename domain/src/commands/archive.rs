@@ -13,9 +13,11 @@ use crate::base::refusal::Refusal;
 use crate::dedup::forget;
 use crate::limits::{LEAVES_PER_ROW, REQUEST_ID_DAYS};
 use crate::lookup::{entry_index, pages};
+use crate::model::row::{Row, TimeRow};
 use crate::proposal::archive::{ArchiveChange, MAX_ARCHIVED_BYTES, StoredPage};
 use crate::proposal::command::Command;
 use crate::proposal::outcome::Outcome;
+use crate::read::expiring_requests;
 use crate::rules::authorize::{Facts, authorize};
 use crate::store::dyn_rows::ReadFailed;
 use crate::store::keys;
@@ -175,12 +177,20 @@ impl Archive<'_, '_> {
         (first, last) == (Some(page.first()), Some(id.last))
     }
 
-    /// Deletes the request ids of the entries that are old enough.
+    /// Deletes the request ids of the entries that are old enough, unless a program can still repeat them.
     fn forget_requests(&mut self, room: RoomId, entries: &[(u64, EventRow)]) -> Result<(), ReadFailed> {
         let before_us = self.now_us.saturating_sub(REQUEST_ID_DAYS * DAY_US);
         let mut by_owner = BTreeMap::<_, BTreeSet<_>>::new();
-        for (seq, row) in entries.iter().filter(|(_, row)| row.time_us <= before_us && !row.is_imported()) {
-            by_owner.entry(keys::person_room(row.actor, room)).or_default().insert((row.request, *seq));
+        let expired_us = expiring_requests::expired_until_us(self.rows)?;
+        let mut until_us = expired_us;
+        for (seq, row) in entries.iter().filter(|(_, row)| row.time_us <= before_us) {
+            if !expiring_requests::can_repeat(self.rows, room, *seq, row)? {
+                by_owner.entry(keys::person_room(row.actor, room)).or_default().insert((row.request, *seq));
+                until_us = until_us.max(Some(row.time_us));
+            }
+        }
+        if let Some(time_us) = until_us.filter(|_| until_us != expired_us) {
+            self.rows.put(Table::Keeping, &expiring_requests::EXPIRED_KEY, Some(TimeRow { time_us }.encode().into()));
         }
         by_owner.into_iter().try_for_each(|(owner, requests)| forget::requests(self.rows, &owner, &requests))
     }

@@ -40,3 +40,14 @@ coded! {
 }
 
 impl Row for SeqRow {}
+
+coded! {
+    /// A row that holds a time, in microseconds UTC.
+    #[derive(Copy)]
+    #[allow(unreachable_pub, reason = "the macro makes all its structs public")]
+    struct TimeRow {
+        time_us: i64,
+    }
+}
+
+impl Row for TimeRow {}

@@ -8,6 +8,7 @@ pub mod branches;
 pub mod busiest;
 mod current;
 pub mod drafts;
+pub(crate) mod expiring_requests;
 pub mod facts;
 pub mod failover;
 pub mod feed;

@@ -5,7 +5,7 @@
 
 mod imported;
 
-use super::{RecordEntry, record};
+use super::{RecordEntry, expiring_requests, record};
 use crate::audit_log::record::Header;
 use crate::base::ids::{PersonId, RequestId, RoomId, ShardId};
 use crate::base::kind::Kind;
@@ -18,6 +18,7 @@ use crate::model::member::Member;
 use crate::model::room::{Role, Visibility};
 use crate::proposal::command::Action;
 use crate::proposal::outcome::Outcome;
+use crate::quota::DAY_US;
 use crate::rules::authorize::{Facts, authorize};
 use crate::rules::rule_id::RuleId;
 use crate::store::keys;
@@ -110,6 +111,14 @@ impl<R: Rows> Survivor<'_, R> {
             Ok(action) => action,
             Err(plan) => return Ok(plan),
         };
+        // A device may have resent the request, under an id that has expired since. The margin is for the lost office's
+        // clocks. A repeated deletion does no harm.
+        let expired_us = expiring_requests::expired_until_us(self.rows)?;
+        if header.kind != Kind::Redaction && expired_us.is_some_and(|until_us| header.time_us - DAY_US <= until_us) {
+            return Ok(Plan::Skip(
+                "it may be present already, because archiving deleted request ids of its age".into(),
+            ));
+        }
         // A refusal in the log would be final. This check lets a later run succeed, once the cause is fixed.
         let redacts = header.rule == RuleId::OperatorsRedact.number();
         let facts = super::facts::load(self.rows, header.actor, &action, redacts)?;

@@ -68,6 +68,7 @@ pub(crate) mod row_kind {
     pub(crate) const IMPORTED_USER: u8 = 37;
     /// Keyed by the number of an import: when its withdrawal was approved.
     pub(crate) const WITHDRAWN_IMPORT: u8 = 38;
+    // 40 is the row of `crate::read::expiring_requests`.
 }
 
 pub(crate) fn key(row_kind: u8, id: &[u8; 16]) -> [u8; 17] {

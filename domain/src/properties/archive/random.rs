@@ -207,7 +207,9 @@ impl Pair {
         };
         for &table in Table::ALL.iter().filter(is_compared) {
             let Ok(expected) = scan_all(model, table);
-            assert!(scan_all(&merged, table).as_ref() == Ok(&expected), "{table:?}");
+            let mut found = scan_all(&merged, table).expect("every page is available");
+            found.retain(|(key, _)| !(self.forgets() && is_expiry_row(table, key)));
+            assert!(found == expected, "{table:?}");
             let keys: Vec<_> = expected.iter().map(|(key, _)| key).filter(|_| table.is_archivable()).collect();
             for (at, from) in keys.iter().enumerate() {
                 assert_eq!(merged.get(table, from).ok(), model.get(table, from).ok());
@@ -323,7 +325,9 @@ fn check(script: Vec<Command>, first: usize, steps: Vec<Step>, forgets: bool, ba
     pair.assert_same_reads();
     pair.assert_replicas_agree(batches_per_commit);
     pair.subject.pages().into_iter().for_each(|page| pair.subject.recall(page.id));
-    let is_compared = |(table, ..): &(Table, _, _)| *table != Table::Object && (*table != Table::Dedup || !forgets);
+    let is_compared = |(table, key, _): &(Table, &[u8], _)| {
+        *table != Table::Object && !(forgets && (*table == Table::Dedup || is_expiry_row(*table, key)))
+    };
     assert!(pair.subject.rows.iter().filter(is_compared).eq(pair.model.rows.iter().filter(is_compared)));
     let Ok(objects) = archive::objects(&pair.subject.rows, None, usize::MAX);
     assert!(objects.iter().all(|object| (object.live_pages, object.live_bytes) == (0, 0)));
@@ -407,4 +411,8 @@ proptest! {
         let script = [setup(ROOM, Visibility::Private), setup(some_room(0), Visibility::Public), commands].concat();
         check(script, 8, steps, false, joined);
     }
+}
+
+fn is_expiry_row(table: Table, key: &[u8]) -> bool {
+    table == Table::Keeping && key == read::expiring_requests::EXPIRED_KEY
 }
