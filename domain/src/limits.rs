@@ -263,8 +263,6 @@ pub const MIN_LEASE_S: u64 = 4;
 pub const MAX_LEASE_S: u64 = 30 * 86_400;
 /// Revoked tokens remembered until they expire, below feature level 4. Later levels have no limit.
 pub const MAX_REVOKED_TOKENS: usize = 100_000;
-/// Rooms that have left the shard of their slot.
-pub const MAX_MOVED_ROOMS: usize = 1_000_000;
 /// Rooms that one session follows.
 pub const MAX_FOLLOWS: usize = 4_096;
 /// Cursors in a client's hello frame.

@@ -74,7 +74,6 @@ fn authorize_person(principal: &Principal, action: &MetaAction) -> Result<RuleId
         | MetaAction::RetireNode(_)
         | MetaAction::SetPlacement { .. }
         | MetaAction::SetReplicas { .. }
-        | MetaAction::MoveRoom { .. }
         | MetaAction::SetNodeKey { .. }
         | MetaAction::RecordTime(_)
         | MetaAction::Failover(_)

@@ -349,7 +349,7 @@ impl RoomId {
     }
 
     /// Returns the room's slot: below 4,096 in an initial shard, and from 4,096 in an added one. The slot determines
-    /// the room's shard, unless `meta` records that the room has moved.
+    /// the room's shard.
     #[inline]
     pub fn slot(&self) -> u16 {
         AddedSlot::of(&self.0).map_or_else(|| first_12_bits(&self.0), |added| added.slot)

@@ -156,7 +156,7 @@ kinds! {
     NodeRetired = 71, "node_retired";
     /// A shard has new voters.
     PlacementSet = 72, "placement_set";
-    /// A room moved to another shard.
+    /// Reserved: no release has moved a room to another shard.
     RoomMoved = 73, "room_moved";
     /// A new feature level is in force.
     LevelRaised = 74, "level_raised";

@@ -34,7 +34,7 @@ pub use identity::revocation::{not_before, revoked_token, was_revoked};
 pub use model::journal_map::{ChangedEntries, JournalMap};
 pub use model::office::{Form, FormerLease, Home, Office, OfficePlan, SiteName};
 pub use model::orders::{Order, Orders, Shift};
-pub use model::placement::{MovedRoom, Node, NodeInfo, NodeKey, NodeState, ShardPlace};
+pub use model::placement::{Node, NodeInfo, NodeKey, NodeState, ShardPlace};
 pub use model::revoked_tokens::RevokedTokens;
 pub use model::shard_change::ShardChange;
 pub use outcome::MetaOutcome;

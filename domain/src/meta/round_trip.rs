@@ -12,9 +12,9 @@ use super::model::office::{Home, Office};
 use super::model::push::{PushHistory, PushSender, Subscription};
 use super::model::social::{CustomEmoji, CustomGroup, Picture, Usage};
 use super::rows::encoding::{
-    decode_cluster, decode_epoch, decode_moved, decode_node_row, decode_person, decode_shard, decode_slots,
-    decode_subject, decode_token, encode_cluster, encode_epoch, encode_moved, encode_node_row, encode_person,
-    encode_shard, encode_slots, encode_subject, encode_token,
+    decode_cluster, decode_epoch, decode_node_row, decode_person, decode_shard, decode_slots, decode_subject,
+    decode_token, encode_cluster, encode_epoch, encode_node_row, encode_person, encode_shard, encode_slots,
+    encode_subject, encode_token,
 };
 use crate::base::ids::{GroupId, ShardId};
 use crate::base::wire::CodecError;
@@ -38,7 +38,6 @@ pub(crate) fn row(table: Table, bytes: &[u8]) -> Result<Vec<u8>, CodecError> {
         Table::Office => Office::decode(bytes)?.encode(),
         Table::PendingHome => encode(&decode::<Home>(bytes)?),
         Table::Slot => encode_slots(&decode_slots(bytes)?),
-        Table::Moved => encode_moved(decode_moved(bytes)?),
         Table::Revoked => {
             let (token, expires_s) = decode_token(bytes)?;
             encode_token(&token, expires_s)

@@ -10,11 +10,11 @@ use super::compliance::{policy, throttle};
 use super::model::office::Office;
 use super::outcome::MetaOutcome;
 use super::rows::encoding::{
-    CANCELLED_ORDINAL, ClusterRow, FORMING_ORDINAL, META_ORDINAL, decode_cluster, decode_epoch, decode_moved,
-    decode_node_row, decode_shard, decode_slots, decode_token,
+    CANCELLED_ORDINAL, ClusterRow, FORMING_ORDINAL, META_ORDINAL, decode_cluster, decode_epoch, decode_node_row,
+    decode_shard, decode_slots, decode_token,
 };
 use super::view::{MetaView, NoticeHead};
-use crate::base::ids::{PersonId, RoomId, ShardId};
+use crate::base::ids::{PersonId, ShardId};
 use crate::crypto::tree::Frontier;
 use crate::lookup::head::load_head;
 use crate::stage::{Stage, WarmState};
@@ -134,9 +134,6 @@ fn load_view<R: Rows>(rows: &R) -> Result<MetaView, R::Error> {
     // The row has only the slots of the initial shards. Each later shard has one slot.
     let first_added = view.slots.last().map_or(0, |ordinal| ordinal + 1);
     view.slots.extend(first_added..view.shards.len() as u16);
-    each(rows, Table::Moved, |key, value| {
-        view.moved.insert(RoomId::from_bytes(id(key)), expect_intact(decode_moved(value), Table::Moved));
-    })?;
     each(rows, Table::Office, |site, value| {
         let office = expect_intact(Office::decode(value), Table::Office);
         view.offices.insert(String::from_utf8_lossy(site).into_owned(), office);

@@ -240,14 +240,12 @@ fn unused_nodes_are_evicted_to_admit_new_ones() {
 }
 
 #[test]
-fn rooms_are_found_by_slot_unless_they_moved() {
-    let mut world = World::bootstrapped();
+fn rooms_are_found_by_slot() {
+    let world = World::bootstrapped();
     let room = RoomId::from_bytes([0; 16]);
     assert_eq!(world.meta.view().shard_of(room).map(|p| p.shard), Some(ShardId::from_bytes([1; 16])));
-    assert_eq!(world.refusal(MetaAction::MoveRoom { room, shard: 2, epoch: 1 }), None);
-    assert_eq!(world.meta.view().shard_of(room).map(|p| p.shard), Some(ShardId::from_bytes([3; 16])));
-    assert_eq!(world.refusal(MetaAction::MoveRoom { room, shard: 1, epoch: 1 }), Some(Refusal::StaleEpoch));
-    assert_eq!(world.refusal(MetaAction::MoveRoom { room, shard: 3, epoch: 2 }), Some(Refusal::ShardUnknown));
+    let last = RoomId::from_bytes([0xff; 16]);
+    assert_eq!(world.meta.view().shard_of(last).map(|p| p.shard), Some(ShardId::from_bytes([3; 16])));
     assert!(world.meta.view().home_of(ANN).is_some());
 }
 

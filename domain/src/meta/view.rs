@@ -7,7 +7,7 @@ use super::model::audit::Notice;
 use super::model::failover::{FailoverCount, OfficeFailover, ShardFailover};
 use super::model::journal_map::JournalMap;
 use super::model::office::{Home, Office};
-use super::model::placement::{MovedRoom, Node, NodeState, ShardPlace};
+use super::model::placement::{Node, NodeState, ShardPlace};
 use super::model::policy::Policy;
 use super::model::revoked_tokens::RevokedTokens;
 use crate::base::bug::{self, Bug};
@@ -68,8 +68,6 @@ pub struct MetaView {
     /// The shard ordinal for each slot: 4,096 for the initial shards, then one for each added shard. Empty before the
     /// bootstrap.
     pub slots: Vec<u16>,
-    /// Rooms that are not in the shard of their slot.
-    pub moved: BTreeMap<RoomId, MovedRoom>,
     /// The revoked tokens that have not been purged.
     pub tokens: RevokedTokens,
     /// The users whose epoch is not 0.
@@ -111,10 +109,7 @@ impl MetaView {
 
     /// Returns the placement of the shard that holds a room.
     pub fn shard_of(&self, room: RoomId) -> Option<&ShardPlace> {
-        let ordinal = match self.moved.get(&room) {
-            Some(moved) => moved.shard,
-            None => *self.slots.get(usize::from(room.slot()))?,
-        };
+        let ordinal = *self.slots.get(usize::from(room.slot()))?;
         self.shards.get(usize::from(ordinal))
     }
 

@@ -101,7 +101,7 @@ fn every_table_is_classified_as_archived_or_local() {
         Followed MentionsRead ScheduleToken TimeIndex Hook ScheduledFiles Drafts DraftQuota
     );
     let of_meta = stringify!(
-        Person Subject Node Shard Slot Moved Revoked Epoch Cluster Account Unique PersonWord Notes Credential Keyring
+        Person Subject Node Shard Slot Revoked Epoch Cluster Account Unique PersonWord Notes Credential Keyring
         Group GroupMember PersonGroup Act Board Contact ContactAsk Case Scope Hold Audited GroupWord PersonContact
         ContactEnd Stopped Office Rescue RescuedShard Face CustomGroup CustomGroupName Emoji EmojiPicture Usage
         PushSender PushSubscriptions PushHistory EverRevoked RescueCount PendingHome Import

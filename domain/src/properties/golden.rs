@@ -6,6 +6,7 @@
 use std::fmt::Write;
 use std::path::Path;
 
+use super::first_level_meta::every_meta_action;
 use crate::audit_log::record::{Header, RefusedCount};
 use crate::base::ids::{ClusterId, GroupId, PersonId, RequestId, RoomId, ShardId};
 use crate::base::kind::Kind;
@@ -288,68 +289,6 @@ fn headers_match_golden_file() {
         assert_eq!(Header::decode(&header.encode()), Ok(header));
     }
     golden("header.hex", &[("plain".into(), plain.encode()), ("full".into(), full.encode())]);
-}
-
-fn every_meta_action() -> Vec<MetaAction> {
-    let node = |id: u64| NodeInfo { id, name: format!("node{id}"), site: "boston".into(), address: format!("h{id}:1") };
-    let shards = (1..=2).map(|n| (ShardId::from_bytes([n; 16]), vec![1, 2])).collect();
-    vec![
-        MetaAction::Bootstrap {
-            cluster: ClusterId::from_bytes([8; 16]),
-            nodes: vec![node(1), node(2)],
-            meta: vec![1, 2],
-            shards,
-            for_load_tests: false,
-        },
-        MetaAction::EnrollPerson { person: ANN, issuer: "https://id".into(), subject: "ann".into() },
-        MetaAction::RevokeToken { token: "jti-1".into(), expires_s: 1_800_000_000 },
-        MetaAction::RevokePerson { person: ANN, not_before_s: 1_700_000_000 },
-        MetaAction::RegisterNode(node(3)),
-        MetaAction::ActivateNode(3),
-        MetaAction::SetPlacement { shard: ShardId::from_bytes([1; 16]), voters: vec![1, 3], epoch: 2 },
-        MetaAction::RegisterNode(node(4)),
-        MetaAction::DecommissionNode(4),
-        MetaAction::RetireNode(4),
-        MetaAction::MoveRoom { room: ROOM, shard: 1, epoch: 1 },
-        MetaAction::RaiseLevel(2),
-    ]
-}
-
-#[test]
-fn meta_commands_and_rows_match_golden_files() {
-    let mut rows = MemRows::default();
-    let Ok(mut meta) = Meta::load(&rows);
-    let (mut lines, mut outcomes) = (Vec::new(), Vec::new());
-    for (n, action) in (1u8..).zip(every_meta_action()) {
-        // The level 1 golden file calls this kind `PolicySet`.
-        let name = if action.kind() == Kind::LevelRaised { "PolicySet".into() } else { format!("{:?}", action.kind()) };
-        let command = MetaCommand {
-            request: RequestId::from_bytes([n; 16]),
-            actor: CID,
-            stamp_us: 1_700_000_000_000_000 + i64::from(n),
-            level: 1,
-            rule: 17,
-            salt: Salt([n; 32]),
-            action,
-        };
-        assert_eq!(MetaCommand::decode(&command.encode()).as_ref(), Ok(&command));
-        let batch = MetaBatch { commands: vec![command] };
-        assert_eq!(MetaBatch::decode(&batch.encode()).as_ref(), Ok(&batch));
-        let Ok(applied) = meta.apply(&rows, &[&batch]);
-        rows.commit(&applied.changes);
-        assert!(!matches!(applied.outcomes[0], MetaOutcome::Refused(_)), "{name}: {:?}", applied.outcomes);
-        assert_eq!(MetaOutcome::decode(&applied.outcomes[0].encode()), Ok(applied.outcomes[0]));
-        let Ok(again) = Meta::load(&rows);
-        assert_eq!((again.view(), again.record_root()), (meta.view(), meta.record_root()));
-        lines.push((name.clone(), batch.encode().to_vec()));
-        outcomes.push((name, applied.outcomes[0].encode()));
-    }
-    golden("meta_batch.hex", &lines);
-    golden("meta_outcome.hex", &outcomes);
-    golden(
-        "meta_rows.hex",
-        &rows_of(&rows).into_iter().filter(|(name, _)| !name.starts_with("Slot")).collect::<Vec<_>>(),
-    );
 }
 
 #[test]

@@ -8,6 +8,7 @@ mod determinism;
 mod empty_entries;
 mod entry_index;
 mod failover;
+mod first_level_meta;
 mod fixture;
 pub(crate) mod golden;
 mod history_costs;

@@ -44,7 +44,6 @@ impl Table {
                 | Self::Subject
                 | Self::Shard
                 | Self::Slot
-                | Self::Moved
                 | Self::Epoch
                 | Self::Cluster
                 | Self::OfficeState
@@ -114,8 +113,7 @@ tables! {
     Shard = 19,
     /// meta: one row: the slot table.
     Slot = 20,
-    /// meta: room -> shard, epoch.
-    Moved = 21,
+    // 21 is reserved. It was meant for moved rooms.
     /// meta: hash of a token's id -> token's id, expiry.
     Revoked = 22,
     /// meta: user -> token epoch, unless it is 0.

@@ -5,7 +5,7 @@ use hansard_domain::{
     meta::{self as domain, MetaView, PersonEpoch},
 };
 use hansard_proto::{
-    cluster::v1::{Directory, Moved, NodeInfo, NoticeHead, Placement, Revocation, ShardPlace},
+    cluster::v1::{Directory, NodeInfo, NoticeHead, Placement, Revocation, ShardPlace},
     convert::bytes,
 };
 
@@ -31,7 +31,6 @@ pub(crate) fn since(before: Option<&MetaView>, now: &MetaView) -> Option<Directo
     let moved = before.nodes != now.nodes
         || before.shards != now.shards
         || before.slots != now.slots
-        || before.moved != now.moved
         || before.cluster != now.cluster;
     Some(Directory {
         revision: now.revision,
@@ -60,14 +59,12 @@ fn placement(view: &MetaView) -> Placement {
         confined: place.confined.clone(),
         rescues: view.failover_counts.get(&place.shard).map_or(0, |count| count.failovers),
     };
-    let moved =
-        view.moved.iter().map(|(room, to)| Moved { room: bytes(*room), shard: to.shard.into(), epoch: to.epoch });
     let present = view.live_nodes().filter(|row| !view.is_fenced(row.info.id));
     Placement {
         nodes: present.map(node).collect(),
         shards: view.shards.iter().map(shard).collect(),
         slots: view.slots.iter().map(|slot| u32::from(*slot)).collect(),
-        moved: moved.collect(),
+        ..Placement::default()
     }
 }
 

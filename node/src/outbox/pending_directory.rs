@@ -116,12 +116,12 @@ mod tests {
     use std::collections::BTreeSet;
 
     use hansard_domain::{
-        ClusterId, PersonId, RoomId, ShardId,
+        ClusterId, PersonId, ShardId,
         limits::{
-            MAX_MOVED_ROOMS, MAX_NODE_TEXT_BYTES, MAX_NODES, MAX_OBSERVERS, MAX_OFFICE_BYTES, MAX_REVOKED_TOKENS,
-            MAX_SHARDS, MAX_TOKEN_ID_BYTES, MAX_VOTERS, SLOTS,
+            MAX_NODE_TEXT_BYTES, MAX_NODES, MAX_OBSERVERS, MAX_OFFICE_BYTES, MAX_REVOKED_TOKENS, MAX_SHARDS,
+            MAX_TOKEN_ID_BYTES, MAX_VOTERS, SLOTS,
         },
-        meta::{Form, Home, MovedRoom, Node, NodeInfo, NodeState, PersonEpoch, ShardPlace},
+        meta::{Form, Home, Node, NodeInfo, NodeState, PersonEpoch, ShardPlace},
     };
     use hansard_proto::cluster::v1::Leader;
 
@@ -241,14 +241,11 @@ mod tests {
         let shard = ShardPlace::new(ShardId::from_bytes([1; 16]), &[u64::MAX; MAX_VOTERS]);
         let home = Some(Home { site: "x".repeat(MAX_OFFICE_BYTES), form: Form::Inside });
         let shard = ShardPlace { epoch: u64::MAX, home, observers: vec![u64::MAX; MAX_OBSERVERS], ..shard };
-        let moved =
-            |n: usize| (RoomId::from_bytes((n as u128).to_be_bytes()), MovedRoom { shard: u16::MAX, epoch: u64::MAX });
         let view = MetaView {
             cluster: Some(ClusterId::from_bytes([1; 16])),
             nodes: (0..MAX_NODES).map(node).collect(),
             shards: vec![shard; MAX_SHARDS],
             slots: vec![u16::MAX; SLOTS],
-            moved: (0..MAX_MOVED_ROOMS).map(moved).collect(),
             ..MetaView::default()
         };
         assert!(directory_updates::all(&view).encoded_len() < MAX_LINK_MESSAGE_BYTES);

@@ -143,7 +143,6 @@ pub(super) fn effect(
         MetaAction::SetReplicas { shard, voters, observers, epoch } => {
             placement::set(stage, view, *shard, voters, observers, *epoch)
         }
-        MetaAction::MoveRoom { room, shard, epoch } => placement::move_room(stage, view, *room, *shard, *epoch),
         MetaAction::RaiseLevel(level) if *level <= view.level() => Err(Refusal::LevelOld),
         MetaAction::RaiseLevel(level) => {
             raise(view, command, *level, time_us);
@@ -256,7 +255,6 @@ fn record(
             | ShardAction::GiveUp { shard, .. }
             | ShardAction::SetWeight { shard, .. },
         ) => header.subject_shard = Some(*shard),
-        MetaAction::MoveRoom { room, epoch, .. } => (header.room, header.epoch) = (Some(*room), Some(*epoch)),
         MetaAction::RaiseLevel(level) => header.epoch = Some(*level),
         MetaAction::Account(AccountAction::Social(SocialAction::EraseProfile { person, index, .. })) => {
             (header.person, header.target) = (Some(*person), Some(*index));

@@ -1,14 +1,14 @@
-//! Commands that change where shards and rooms are placed.
+//! Commands that change where shards are placed.
 
 use super::nodes;
 use crate::base::bug::{self, Bug};
-use crate::base::ids::{ClusterId, NodeId, RoomId, ShardId};
+use crate::base::ids::{ClusterId, NodeId, ShardId};
 use crate::base::refusal::Refusal;
 use crate::level::PLACEMENT_ORDERS;
-use crate::limits::{MAX_MOVED_ROOMS, MAX_NODES, MAX_OBSERVERS, MAX_SHARDS, MAX_VOTERS, SLOTS};
+use crate::limits::{MAX_NODES, MAX_OBSERVERS, MAX_SHARDS, MAX_VOTERS, SLOTS};
 use crate::meta::model::orders::Order;
-use crate::meta::model::placement::{MovedRoom, Node, NodeInfo, NodeState, ShardPlace};
-use crate::meta::rows::encoding::{META_ORDINAL, encode_moved, encode_shard, encode_slots};
+use crate::meta::model::placement::{Node, NodeInfo, NodeState, ShardPlace};
+use crate::meta::rows::encoding::{META_ORDINAL, encode_shard, encode_slots};
 use crate::meta::view::MetaView;
 use crate::stage::Stage;
 use crate::store::keys;
@@ -90,31 +90,6 @@ pub(in crate::meta) fn set(
 pub(super) fn replace(stage: &mut Stage<'_>, view: &mut MetaView, place: ShardPlace) {
     let at = view.shards.iter().position(|known| known.shard == place.shard);
     put(stage, view, at.map_or(META_ORDINAL, |at| at as u16), place);
-}
-
-/// Assigns a room to the shard with the ordinal `shard`. Refused unless `epoch` exceeds that of the room's previous
-/// move.
-pub(in crate::meta) fn move_room(
-    stage: &mut Stage<'_>,
-    view: &mut MetaView,
-    room: RoomId,
-    shard: u16,
-    epoch: u64,
-) -> Result<(), Refusal> {
-    if usize::from(shard) >= view.shards.len() {
-        return Err(Refusal::ShardUnknown);
-    }
-    let known = view.moved.get(&room);
-    if epoch <= known.map_or(0, |moved| moved.epoch) {
-        return Err(Refusal::StaleEpoch);
-    }
-    if known.is_none() && view.moved.len() >= MAX_MOVED_ROOMS {
-        return Err(Refusal::TooMany);
-    }
-    let moved = MovedRoom { shard, epoch };
-    stage.put(Table::Moved, room.as_bytes(), Some(encode_moved(moved)));
-    view.moved.insert(room, moved);
-    Ok(())
 }
 
 /// Checks that the shard may have replicas on all these nodes.

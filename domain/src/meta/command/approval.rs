@@ -64,7 +64,6 @@ impl MetaAction {
             | Self::RetireNode(_)
             | Self::SetPlacement { .. }
             | Self::SetReplicas { .. }
-            | Self::MoveRoom { .. }
             | Self::RaiseLevel(_)
             | Self::SetNodeKey { .. }
             | Self::Restore { .. }

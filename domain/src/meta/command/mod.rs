@@ -21,7 +21,7 @@ use super::model::orders::Order;
 use super::model::placement::{
     NodeInfo, NodeKey, decode_node, decode_observers, decode_voters, encode_node, encode_voters,
 };
-use crate::base::ids::{ClusterId, NodeId, PersonId, RequestId, RoomId, ShardId};
+use crate::base::ids::{ClusterId, NodeId, PersonId, RequestId, ShardId};
 use crate::base::kind::Kind;
 use crate::base::wire::{CodecError, Reader, Write};
 use crate::crypto::envelope::{Envelope, Salt};
@@ -121,13 +121,6 @@ pub enum MetaAction {
         /// The placement epoch that the proposer has seen, plus one.
         epoch: u64,
     },
-    MoveRoom {
-        room: RoomId,
-        /// The target shard's ordinal.
-        shard: u16,
-        /// Must be greater than the epoch of the room's previous move.
-        epoch: u64,
-    },
     RaiseLevel(u64),
     /// Sets or rotates a node's signing key. Requires feature level 2.
     SetNodeKey {
@@ -180,7 +173,6 @@ impl MetaAction {
             Self::RetireNode(_) => Kind::NodeRetired,
             Self::SetPlacement { .. } => Kind::PlacementSet,
             Self::SetReplicas { .. } => Kind::ReplicasSet,
-            Self::MoveRoom { .. } => Kind::RoomMoved,
             Self::RaiseLevel(_) => Kind::LevelRaised,
             Self::SetNodeKey { .. } => Kind::NodeKeySet,
             Self::Account(action) => action.kind(),
@@ -259,11 +251,6 @@ impl MetaAction {
                 encode_voters(observers, &mut out);
                 out.put_varint(*epoch);
             }
-            Self::MoveRoom { room, shard, epoch } => {
-                out.put_array(room.as_bytes());
-                out.put_u16(*shard);
-                out.put_varint(*epoch);
-            }
             Self::RaiseLevel(level) => out.put_varint(*level),
             Self::SetNodeKey { node, key, signature } => {
                 out.put_u64(*node);
@@ -327,9 +314,6 @@ impl MetaAction {
                 observers: decode_observers(r)?,
                 epoch: r.varint()?,
             },
-            Kind::RoomMoved => {
-                Self::MoveRoom { room: RoomId::from_bytes(r.array()?), shard: r.u16()?, epoch: r.varint()? }
-            }
             Kind::LevelRaised => Self::RaiseLevel(r.varint()?),
             Kind::NodeKeySet => {
                 let (node, key) = (r.u64()?, r.array()?);

@@ -115,15 +115,6 @@ impl ShardPlace {
     }
 }
 
-/// The location of a room that was moved out of its slot's shard.
-#[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub struct MovedRoom {
-    /// The shard's ordinal.
-    pub shard: u16,
-    /// The epoch of the move. The room's next move must have a greater one.
-    pub epoch: u64,
-}
-
 pub(in crate::meta) fn encode_node(node: &NodeInfo, out: &mut Vec<u8>) {
     out.put_u64(node.id);
     for text in [&node.name, &node.site, &node.address] {

@@ -10,7 +10,7 @@ use crate::limits::{DEFAULT_WEIGHT, MAX_ISSUER_BYTES, MAX_SUBJECT_BYTES, MAX_TOK
 use crate::meta::model::encoding::{decode, read_row};
 use crate::meta::model::orders::Orders;
 use crate::meta::model::placement::{
-    MovedRoom, Node, NodeState, ShardPlace, decode_node, decode_observers, decode_voters, encode_node, encode_voters,
+    Node, NodeState, ShardPlace, decode_node, decode_observers, decode_voters, encode_node, encode_voters,
 };
 use crate::meta::view::PersonEpoch;
 use crate::model::field::Field;
@@ -161,17 +161,6 @@ pub(in crate::meta) fn encode_slots(slots: &[u16]) -> Vec<u8> {
 
 pub(in crate::meta) fn decode_slots(bytes: &[u8]) -> Result<Vec<u16>, CodecError> {
     read_row(bytes, "slots row", VERSION, |r| (0..SLOTS).map(|_| r.u16()).collect())
-}
-
-pub(in crate::meta) fn encode_moved(moved: MovedRoom) -> Vec<u8> {
-    let mut out = vec![VERSION];
-    out.put_u16(moved.shard);
-    out.put_varint(moved.epoch);
-    out
-}
-
-pub(in crate::meta) fn decode_moved(bytes: &[u8]) -> Result<MovedRoom, CodecError> {
-    read_row(bytes, "moved row", VERSION, |r| Ok(MovedRoom { shard: r.u16()?, epoch: r.varint()? }))
 }
 
 pub(in crate::meta) fn encode_token(token: &str, expires_s: i64) -> Vec<u8> {

@@ -24,7 +24,7 @@ use crate::state::Node;
 const MAX_MESSAGE_BYTES: usize = 4 << 20;
 
 /// The maximum size of a message to a router, in bytes, which matches the routers' own limit. The placement is sent in
-/// one message, and can list up to a million moved rooms.
+/// one message.
 pub(crate) const MAX_LINK_MESSAGE_BYTES: usize = 64 << 20;
 
 const KEEPALIVE_INTERVAL: Duration = Duration::from_secs(2);

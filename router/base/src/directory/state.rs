@@ -92,7 +92,6 @@ pub struct State {
     pub(super) feature_level: u64,
     pub(super) revision: u64,
     pub(super) placement: Option<edge::Placement>,
-    moved: HashMap<RoomId, usize>,
     leaders: HashMap<ShardId, KnownLeader>,
     pub(super) revocations: Revocations,
     /// When a quorum of meta last confirmed this state.
@@ -204,10 +203,7 @@ impl State {
             Target::Meta => {
                 return Some(Route { shard: ShardId::META, epoch: 0, leader: self.leader(ShardId::META) });
             }
-            Target::Room(room) => match self.moved.get(&room) {
-                Some(ordinal) => *ordinal,
-                None => self.slot(room.slot())?,
-            },
+            Target::Room(room) => self.slot(room.slot())?,
             Target::Home(person) => self.slot(person.slot())?,
             Target::Ordinal(ordinal) => ordinal,
         };
@@ -366,11 +362,6 @@ impl State {
 
     fn place(&mut self, placement: edge::Placement, changes: &mut Changes) {
         changes.placement |= self.placement.as_ref() != Some(&placement);
-        let moved = placement
-            .moved
-            .iter()
-            .filter_map(|moved| Some((RoomId::from_slice(&moved.room).ok()?, usize::try_from(moved.shard).ok()?)));
-        self.moved = moved.collect();
         self.office.keep_if(|shard| home_in(&placement, shard).is_some());
         self.placement = Some(placement);
     }

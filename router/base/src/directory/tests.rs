@@ -39,7 +39,7 @@ fn message(revision: u64, placement: Option<edge::Placement>, leaders: Vec<edge:
 }
 
 #[test]
-fn rooms_are_routed_by_slot_unless_moved() {
+fn rooms_are_routed_by_slot() {
     let (mut state, clock) = setup();
     let (low, high) = (RoomId::from_bytes([0; 16]), RoomId::from_bytes([0xff; 16]));
     assert_eq!(state.route(Target::Room(low)), None);
@@ -50,9 +50,9 @@ fn rooms_are_routed_by_slot_unless_moved() {
     assert_eq!(state.route(Target::Room(high)).unwrap().leader, None);
     assert_eq!(state.route(Target::Ordinal(2)), None);
 
-    let mut moved = placement();
-    moved.moved.push(edge::Moved { room: bytes(low), shard: 1, epoch: 3 });
-    state.merge(message(2, Some(moved), vec![]), &clock);
+    let mut reversed = placement();
+    reversed.slots.reverse();
+    state.merge(message(2, Some(reversed), vec![]), &clock);
     assert_eq!(state.route(Target::Room(low)).unwrap().shard, shard(2));
     state.merge(message(1, Some(placement()), vec![]), &clock);
     assert_eq!(state.route(Target::Room(low)).unwrap().shard, shard(2), "older placements are ignored");

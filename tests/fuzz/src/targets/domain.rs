@@ -7,7 +7,7 @@ use hansard_domain::meta::{MetaBatch, MetaCommand, MetaOutcome};
 use hansard_domain::read::RecordEntry;
 use hansard_domain::{Batch, CodecError, Content, Header, HoldId, Outcome, file};
 
-use crate::corpus::golden::values;
+use crate::corpus::golden::{lines, values};
 use crate::property::{canonical, round_trips_exactly};
 use crate::target::{Target, Verdict};
 
@@ -137,7 +137,8 @@ fn audit_event(input: &[u8]) -> Verdict {
 
 fn meta_batches() -> Vec<Vec<u8>> {
     let accounts = values(include_str!("../../../../domain/tests/golden/level2_accounts.hex"));
-    [values(include_str!("../../../../domain/tests/golden/meta_batch.hex")), accounts].concat()
+    let first_level = lines(include_str!("../../../../domain/tests/golden/meta_batch.hex"));
+    first_level.filter(|(kind, _)| *kind != "RoomMoved").map(|(_, batch)| batch).chain(accounts).collect()
 }
 
 fn meta_batch(input: &[u8]) -> Verdict {

@@ -16,7 +16,7 @@ macro_rules! target {
     };
 }
 
-pub(super) const TARGETS: [Target; 30] = [
+pub(super) const TARGETS: [Target; 29] = [
     target!("rows/head", Head),
     target!("rows/room", Room),
     target!("rows/member", Member),
@@ -31,7 +31,6 @@ pub(super) const TARGETS: [Target; 30] = [
     target!("rows/node", Node),
     target!("rows/shard", Shard),
     Target::new("rows/slots", slots, |input| canonical(input, |bytes| round_trip(Table::Slot, bytes))),
-    target!("rows/moved", Moved),
     target!("rows/revoked", Revoked),
     target!("rows/epoch", Epoch),
     target!("rows/cluster", Cluster),
