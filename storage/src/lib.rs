@@ -69,8 +69,7 @@ pub use scrub::Scrub;
 pub use seeds::Seeds;
 pub use shard::{Durable, ShardLog, ShardStore};
 pub use snapshot::{
-    CHUNK_BYTES, ChunkFingerprint, ChunkHead, PartialSnapshot, SnapshotProgress, SnapshotReader, SnapshotSource,
-    SnapshotWriter,
+    CHUNK_BYTES, ChunkHead, PartialSnapshot, SnapshotProgress, SnapshotReader, SnapshotSource, SnapshotWriter,
 };
 pub use state::{RowsView, ShardRows};
 pub use stats::{Stats, StatsView};

@@ -284,12 +284,12 @@ fn assemble(
                     removed.wait().map_err(|e| StoreError::Log(e.to_string()))?;
                 }
                 // `sweep` drops the shard's partial snapshots later.
-                tables.finish_remove(id, listed.row.keyspace, Vec::new())?;
+                tables.finish_remove(id, listed.row.keyspace, None)?;
                 removed_any = true;
             }
             Some(Repair::Replay) => {
                 tracing::warn!(shard = %id, "replica was removed from this node and added again; rebuilding its state from the log");
-                tables.finish_remove(id, listed.row.keyspace, Vec::new())?;
+                tables.finish_remove(id, listed.row.keyspace, None)?;
                 removed_any = true;
             }
             _ => tables.adopt(id, listed),

@@ -7,7 +7,6 @@ use std::sync::Arc;
 use std::sync::atomic::Ordering;
 use std::task::{Context, Poll, Wake};
 
-use bytes::Bytes;
 use hansard_domain::ShardId;
 use hansard_domain::bug::{self, Bug};
 use tokio::sync::oneshot;
@@ -17,9 +16,7 @@ use crate::error::{SnapshotError, StoreError};
 use crate::identity::IdentityFile;
 use crate::log::{Done, Front, NodeLog};
 use crate::mark::{LogBounds, LogPosition, Vote};
-use crate::snapshot::{
-    self, CHUNK_BYTES, ChunkFingerprint, PartialSnapshot, SnapshotReader, SnapshotSource, SnapshotWriter,
-};
+use crate::snapshot::{self, CHUNK_BYTES, PartialSnapshot, SnapshotReader, SnapshotSource, SnapshotWriter};
 use crate::state::ShardRows;
 
 /// A handle to a shard. Clones refer to the same shard.
@@ -65,31 +62,12 @@ impl ShardStore {
         Ok(SnapshotSource::new(self.rows().for_reader().view()?, CHUNK_BYTES)?.reader())
     }
 
-    /// Like [`snapshot`](Self::snapshot), but with chunks of about `chunk_bytes`. The smaller the chunks, the more of
-    /// them the receiver can rebuild from its own rows; see [`rebuild_chunk`](Self::rebuild_chunk).
+    /// Like [`snapshot`](Self::snapshot), but with chunks of about `chunk_bytes`.
     ///
     /// # Errors
     /// Fails if no entry has been applied yet, or if the engine fails.
     pub fn snapshot_with_chunk_size(&self, chunk_bytes: usize) -> Result<Arc<SnapshotSource>, SnapshotError> {
         SnapshotSource::new(self.rows().for_reader().view()?, chunk_bytes)
-    }
-
-    /// Returns the table-prefixed key up to which this node has rows that may match a snapshot's chunks. Empty if it
-    /// has no such rows.
-    pub fn last_comparable_key(&self) -> Vec<u8> {
-        match self.rows.applied() {
-            Some(_) => vec![u8::MAX],
-            None => self.rows.shard.unfinished.all().map(|row| row.last_key).max().unwrap_or_default(),
-        }
-    }
-
-    /// Tries to rebuild a snapshot chunk from local rows: the shard's own, or those of an unfinished snapshot from any
-    /// leader. Returns the chunk only if its hash matches the fingerprint.
-    ///
-    /// # Errors
-    /// Fails if the engine fails, after calling the fatal hook.
-    pub fn rebuild_chunk(&self, fingerprint: &ChunkFingerprint) -> Result<Option<Bytes>, StoreError> {
-        snapshot::rebuild_chunk(self, fingerprint)
     }
 
     /// Returns whether the log may keep growing for a replica that is catching up, which holds while the log is no
@@ -99,8 +77,8 @@ impl ShardStore {
         stats.log_bytes.load(Ordering::Relaxed) <= stats.free_bytes.load(Ordering::Relaxed)
     }
 
-    /// Starts receiving a snapshot from its first chunk, alongside the current rows. An earlier partial snapshot can no
-    /// longer be resumed.
+    /// Starts receiving a snapshot from its first chunk, alongside the current rows. An earlier partial snapshot is
+    /// dropped.
     ///
     /// # Errors
     /// Fails if another snapshot is being installed, or if the engine fails.
@@ -110,7 +88,7 @@ impl ShardStore {
 
     /// Returns the partly received snapshot, if any. Its flushed chunks survive a crash.
     pub fn partial(&self) -> Option<PartialSnapshot> {
-        self.rows.shard.unfinished.partial().map(|row| row.partial())
+        self.rows.shard.partial().map(|row| row.partial())
     }
 
     /// Resumes receiving the partial snapshot after its last stored chunk.

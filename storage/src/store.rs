@@ -233,8 +233,8 @@ impl Store {
         let (done, removed) = Durable::new(&self.inner.log);
         self.inner.log.remove(&shard.rows.front, done);
         removed.wait().map_err(|e| StoreError::Log(e.to_string()))?;
-        let unfinished = shard.rows.shard.unfinished.all().map(|row| row.keyspace).collect();
-        self.inner.tables.finish_remove(id, keyspace, unfinished)?;
+        let partial = shard.rows.shard.partial().map(|row| row.keyspace);
+        self.inner.tables.finish_remove(id, keyspace, partial)?;
         // Flush while holding the lock, so that the shard cannot be created again before its removal is durable.
         self.inner.tables.flush()
     }
@@ -242,10 +242,7 @@ impl Store {
     /// Returns each shard's partly received snapshot, if it has one.
     pub fn partials(&self) -> BTreeMap<ShardId, PartialSnapshot> {
         let shards = locked(&self.inner.shards);
-        shards
-            .iter()
-            .filter_map(|(id, shard)| shard.rows.shard.unfinished.newest().map(|partial| (*id, partial)))
-            .collect()
+        shards.iter().filter_map(|(id, shard)| shard.partial().map(|partial| (*id, partial))).collect()
     }
 
     /// Drops a partial snapshot, unless it has advanced or is being received.

@@ -7,8 +7,7 @@ use common::*;
 use hansard_domain::{Change, Key, Rows, Table};
 use hansard_storage::disk::SimDiskFaults;
 use hansard_storage::{
-    CHUNK_BYTES, ChunkFingerprint, LogBounds, PartialSnapshot, ShardStore, SnapshotError, SnapshotProgress, Store,
-    View, WriterMode,
+    CHUNK_BYTES, LogBounds, PartialSnapshot, ShardStore, SnapshotError, SnapshotProgress, Store, View, WriterMode,
 };
 
 /// The number of directory rows with one shard: the store's ids, the next keyspace, the shard's row and its applied
@@ -276,12 +275,13 @@ fn partial_snapshot_is_deleted_when_no_longer_useful() {
     assert!(matches!(shard.resume(mismatched), Err(SnapshotError::CannotResume)));
     target.abandon(id(9), partial).unwrap();
     assert_eq!((keys(&to), target.partials().len()), (empty, 0));
-    // A restarted transfer keeps one earlier partial snapshot as its base: whichever got further.
+    // A restarted transfer drops the earlier partial snapshot, and schedules a scrub for it.
+    receive_partly(&shard, &chunks[..1]);
+    let one_chunk = keys(&to);
     receive_partly(&shard, &chunks[..2]);
-    for _ in 0..2 {
-        receive_partly(&shard, &chunks[..1]);
-        assert!(keys(&to) < empty + 320, "three chunks' rows");
-    }
+    receive_partly(&shard, &chunks[..1]);
+    assert!(target.needs_scrub());
+    assert_eq!(keys(&to), one_chunk);
     // A corrupt chunk loses only that chunk, but discarding the snapshot loses all of them.
     let mut writer = shard.resume(shard.partial().unwrap()).unwrap();
     assert!(matches!(writer.write(&chunks[1][1..]), Err(SnapshotError::Chunk { number: 1, .. })));
@@ -289,8 +289,6 @@ fn partial_snapshot_is_deleted_when_no_longer_useful() {
     let one = shard.partial().unwrap();
     assert_eq!(one.progress.chunks, 1);
     shard.resume(one).unwrap().discard();
-    assert_eq!((shard.partial(), target.partials()), (None, [(id(9), partial)].into()));
-    target.abandon(id(9), partial).unwrap();
     assert_eq!((keys(&to), target.partials().len()), (empty, 0));
     // Removing the shard drops its partial snapshot. So does a restart, if the rows have caught up with the snapshot.
     receive_partly(&shard, &chunks);
@@ -307,57 +305,4 @@ fn partial_snapshot_is_deleted_when_no_longer_useful() {
     let store = restarted.open();
     assert_eq!(store.partials().len(), 0);
     assert_eq!(keys(&restarted), 300 + 4 + usize::from(store.leftovers_since().unwrap().is_some()));
-}
-
-/// Transfers up to `max_chunks` chunks of a snapshot, reusing the receiver's rows. Returns how many had to be sent.
-fn transfer(from: &ShardStore, to: &ShardStore, max_chunks: u32) -> u32 {
-    let mut reader = from.snapshot_with_chunk_size(100_000).unwrap().reader();
-    let (mut writer, mut sent) = (to.install().unwrap(), 0);
-    while let Some(chunk) = reader.next_chunk().unwrap() {
-        let rebuilt =
-            ChunkFingerprint::of(&chunk).unwrap().and_then(|fingerprint| to.rebuild_chunk(&fingerprint).unwrap());
-        assert!(rebuilt.as_ref().is_none_or(|rebuilt| *rebuilt == chunk));
-        sent += u32::from(rebuilt.is_none());
-        writer.write(&rebuilt.unwrap_or(chunk)).unwrap();
-        if reader.progress().chunks == max_chunks {
-            return sent;
-        }
-    }
-    writer.finish().unwrap();
-    assert_eq!(rows(from), rows(to));
-    sent
-}
-
-// Promise heals-itself.
-#[test]
-fn chunks_matching_local_rows_are_not_sent() {
-    let (_from, source, _, _, _) = source_and_target();
-    let from = source.shard(id(9)).unwrap();
-    let to = Rig::new(WriterMode::Inline);
-    let store = to.open();
-    let shard = store.shard(id(9)).unwrap();
-    assert!(shard.last_comparable_key().is_empty(), "the new shard has no rows");
-    assert_eq!(transfer(&from, &shard, 20), 20);
-    // A later snapshot, as from another leader: one row is changed, one is deleted, and one is added.
-    let gone = Change { table: Table::Event, key: Key::new(b"00000100"), value: None };
-    append(&from, &entries(1, 301, 302));
-    from.rows().commit(vec![put("00000015", "y"), gone, put("00000999", "z")], mark(1, 301)).unwrap();
-    store.flush().unwrap();
-    let mut restarted = Rig::new(WriterMode::Inline);
-    (restarted.disk, restarted.engine) = (to.disk.clone(), to.engine.crash(0));
-    drop((shard, store));
-    let store = restarted.open();
-    let shard = store.shard(id(9)).unwrap();
-    assert!(!shard.last_comparable_key().is_empty());
-    // Of 34 chunks, only the first, the two changed ones, and those that were never received must be sent.
-    let sent = transfer(&from, &shard, u32::MAX);
-    assert!((10..20).contains(&sent), "{sent} chunks were sent");
-    assert_eq!(store.partials().len(), 0);
-    // Now the receiver has all rows, so a small change needs few chunks.
-    append(&from, &entries(1, 302, 303));
-    from.rows().commit(vec![put("00000200", "y")], mark(1, 302)).unwrap();
-    let sent = transfer(&from, &shard, u32::MAX);
-    assert!(sent <= 3, "{sent} chunks were sent");
-    let left = usize::from(store.leftovers_since().unwrap().is_some());
-    assert_eq!(keys(&restarted), rows(&shard).len() + DIRECTORY_ROWS + left, "only the current generation remains");
 }

@@ -46,8 +46,6 @@ bugs! {
     DedupNotInSnapshot = "dedup-not-in-snapshot";
     /// A snapshot claims to cover one more entry than it does.
     SnapshotMissesLastEntry = "snapshot-misses-last-entry";
-    /// A replica's existing rows are accepted as a snapshot's rows without being compared.
-    OwnRowsUnchecked = "own-rows-unchecked";
     /// The log after a snapshot is retained for a fixed time, even if the snapshot transfer takes longer.
     LogPurgedDuringTransfer = "log-leaves-copy";
     /// A scan that stopped at a damaged block is treated as complete.

@@ -235,7 +235,9 @@ impl RaftNetworkV2<Types> for Client {
         // Probe the peer first, so that an unreachable node neither blocks log purging nor takes a transfer slot.
         tokio::select! {
             closed = &mut cancel => return Err(StreamingError::Closed(closed)),
-            offered = sending.offer(&[]) => drop(offered?),
+            offered = sending.offer() => {
+                offered?;
+            }
         }
         outgoing.hold();
         let sending = async {

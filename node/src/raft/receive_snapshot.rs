@@ -10,7 +10,7 @@ use hansard_domain::level::{FIRST, NEWEST};
 use hansard_failpoint::{self as failpoint, Point};
 use hansard_proto::cluster::v1 as wire;
 use hansard_proto::cluster::v1::install_snapshot_request::Chunk;
-use hansard_storage::{ChunkFingerprint, PartialSnapshot, ShardStore, SnapshotProgress};
+use hansard_storage::{PartialSnapshot, ShardStore, SnapshotProgress};
 use tonic::Status;
 
 use super::blocking::blocking;
@@ -30,11 +30,11 @@ pub trait Stores: Groups {
     fn transfers(&self) -> Arc<Transfers>;
 }
 
-/// Reports how much of a snapshot was already received, and which of the offered chunks match local rows.
+/// Reports how much of a snapshot was already received. The response names no comparable rows, so releases up to
+/// 0.4 send every chunk in full.
 ///
 /// # Errors
-/// `UNAVAILABLE` if this node does not serve the shard or cannot read its rows. `INVALID_ARGUMENT` if the offer is
-/// malformed.
+/// `UNAVAILABLE` if this node does not serve the shard. `INVALID_ARGUMENT` if the offer is malformed.
 pub fn offer_snapshot<S: Stores>(
     shards: &S,
     offer: wire::OfferSnapshotRequest,
@@ -43,22 +43,10 @@ pub fn offer_snapshot<S: Stores>(
     let last = offer.last.ok_or_else(|| Status::invalid_argument("the snapshot has no last log id"))?;
     let (_, store) = find(shards, shard)?;
     let received = store.partial().filter(|partial| partial.last == (last.term, last.index));
-    let mut same = Vec::new();
-    for (print, position) in offer.prints.into_iter().zip(0..) {
-        if same_chunk(&store, print)?.is_some() {
-            same.push(position);
-        }
-    }
-    let (taken, comparable) =
-        (received.map(|partial| from_taken(partial.progress)), store.last_comparable_key().into());
-    Ok(wire::OfferSnapshotResponse { taken, comparable, same })
-}
-
-/// Builds the chunk from local rows, if they match its fingerprint.
-fn same_chunk(store: &ShardStore, print: wire::SnapshotPrint) -> Result<Option<Bytes>, Status> {
-    let hash = <[u8; 32]>::try_from(&print.sha256[..]).map_err(|_| Status::invalid_argument("invalid SHA-256 hash"))?;
-    let print = ChunkFingerprint { number: print.number, first: print.first.into(), last: print.last.into(), hash };
-    blocking(|| store.rebuild_chunk(&print)).map_err(|error| Status::unavailable(error.to_string()))
+    Ok(wire::OfferSnapshotResponse {
+        taken: received.map(|partial| from_taken(partial.progress)),
+        ..Default::default()
+    })
 }
 
 /// Receives a complete snapshot, verifies it, and installs it.
@@ -88,13 +76,6 @@ pub async fn install_snapshot<S: Stores>(
         match next(&mut chunks).await? {
             Some(Chunk::Rows(rows)) => {
                 transfers.receiving.pass(rows.len()).await;
-                blocking(|| writer.write(&rows)).map_err(|error| Status::data_loss(error.to_string()))?;
-            }
-            Some(Chunk::Same(print)) => {
-                let rows = same_chunk(&store, print)?;
-                let rows =
-                    rows.ok_or_else(|| Status::unavailable("local rows changed during the snapshot transfer"))?;
-                transfers.receiving.pass_unchanged(rows.len()).await;
                 blocking(|| writer.write(&rows)).map_err(|error| Status::data_loss(error.to_string()))?;
             }
             Some(Chunk::Tail(tail)) => break tail,

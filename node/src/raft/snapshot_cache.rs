@@ -152,8 +152,7 @@ impl SnapshotCache {
 /// Waits until the log no longer has to be kept for a snapshot.
 ///
 /// That is when no follower needs the log, when no follower has made progress for `keep`, or when the disk is short of
-/// space. A follower that loses the log this way gets the changed rows from a later snapshot; see
-/// [`ShardStore::rebuild_chunk`].
+/// space. A follower that loses the log this way needs a later snapshot.
 pub(super) async fn wait_until_released(cache: &Weak<SnapshotCache>, store: &ShardStore) {
     let started = Instant::now();
     loop {

@@ -14,9 +14,6 @@ use tokio::time::{Instant, sleep_until};
 /// outdated on arrival.
 const MAX_CONCURRENT_SNAPSHOTS: usize = 2;
 
-/// The rate multiplier for rows that the receiver already has. They cost a disk read at both ends, but no network.
-const UNCHANGED_RATE_FACTOR: usize = 4;
-
 /// The maximum time that catch-up entries wait behind those of other shards. With hundreds of shards behind, this cap
 /// lets the rate be exceeded.
 const MAX_CATCH_UP_PAUSE: Duration = Duration::from_secs(1);
@@ -142,11 +139,6 @@ impl Pacer {
         let turn = self.turn(Instant::now(), bytes);
         sleep_until(turn).await;
         self.passed.fetch_add(bytes as u64, Ordering::Relaxed);
-    }
-
-    /// Like `pass`, at a higher rate, for snapshot rows that the receiver already has.
-    pub(super) async fn pass_unchanged(&self, bytes: usize) {
-        sleep_until(self.turn(Instant::now(), bytes / UNCHANGED_RATE_FACTOR)).await;
     }
 
     fn turn(&self, now: Instant, bytes: usize) -> Instant {

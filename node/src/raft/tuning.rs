@@ -40,9 +40,7 @@ pub struct Tuning {
     /// entries sent. The default of 24 MiB/s leaves most disk, network and CPU capacity for live messages. It still
     /// transfers 55,000 messages/s of 200 bytes by snapshot, or 75,000 by log.
     pub snapshot_bytes_per_second: u64,
-    /// The size of a snapshot chunk in bytes. At the default of 128 KiB, a receiver with older rows already has most
-    /// chunks, because new rows change only one chunk per room and per member. Smaller chunks cost more memory, 100
-    /// bytes each during the transfer.
+    /// The size of a snapshot chunk in bytes. Smaller chunks cost more memory, 100 bytes each during the transfer.
     pub snapshot_chunk_bytes: usize,
     /// The number of entries between snapshots. A snapshot is a flush that allows the log to be purged. At 50 commands
     /// per entry that is 500,000 commands, which replay in a few seconds after a restart.

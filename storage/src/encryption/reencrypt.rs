@@ -76,7 +76,7 @@ fn work(
     }
     let (shards, mut rows, mut warned) = (all.all_shards(), 0, false);
     drop(all);
-    if shards.iter().any(|shard| shard.unfinished.all().next().is_some()) {
+    if shards.iter().any(|shard| shard.partial().is_some()) {
         // A partial snapshot may be encrypted with an older key. Wait until it has been installed or dropped.
         return Ok(());
     }

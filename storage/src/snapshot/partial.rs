@@ -1,10 +1,7 @@
 //! The progress of a snapshot that is being received. It is stored in a directory row that is written atomically with
 //! each chunk's rows, so that both agree after a crash.
 
-use std::sync::Mutex;
-
 use crate::codec::{CodecError, Cursor, put_varint};
-use crate::locked;
 use crate::mark::{AppliedMark, LogPosition};
 use crate::state::directory::Keyspace;
 
@@ -79,43 +76,6 @@ impl PartialRow {
         let last_key = cursor.prefixed()?.to_vec();
         cursor.finish()?;
         Ok(Self { keyspace, progress, rows, complete, mark, last_key })
-    }
-}
-
-/// A shard's snapshots that are not installed. Only the holder of the shard's `InstallClaim` changes them.
-#[derive(Default)]
-pub(crate) struct UnfinishedSnapshots {
-    /// The snapshot that is being received.
-    partial: Mutex<Option<PartialRow>>,
-    /// An earlier partial snapshot, whose rows are reused to avoid transferring the same chunks again.
-    base: Mutex<Option<PartialRow>>,
-}
-
-impl UnfinishedSnapshots {
-    pub(crate) fn partial(&self) -> Option<PartialRow> {
-        locked(&self.partial).clone()
-    }
-
-    pub(crate) fn set_partial(&self, row: Option<PartialRow>) {
-        *locked(&self.partial) = row;
-    }
-
-    pub(crate) fn base(&self) -> Option<PartialRow> {
-        locked(&self.base).clone()
-    }
-
-    pub(crate) fn set_base(&self, row: Option<PartialRow>) {
-        *locked(&self.base) = row;
-    }
-
-    /// Returns the base and the partial snapshot, if they exist.
-    pub(crate) fn all(&self) -> impl Iterator<Item = PartialRow> {
-        [self.base(), self.partial()].into_iter().flatten()
-    }
-
-    /// Returns the most recent unfinished snapshot. The result changes with every received chunk.
-    pub(crate) fn newest(&self) -> Option<PartialSnapshot> {
-        self.partial().or_else(|| self.base()).map(|row| row.partial())
     }
 }
 

@@ -27,11 +27,11 @@ pub struct SnapshotWriter {
 }
 
 impl SnapshotWriter {
-    /// Starts at the first chunk. An earlier partial snapshot becomes the base, whose rows can be reused.
+    /// Starts at the first chunk. Drops an earlier partial snapshot.
     pub(crate) fn new(store: ShardStore) -> Result<Self, SnapshotError> {
         let claim = InstallClaim::of(&store)?;
         let tables = &store.rows.tables;
-        set_aside(tables, &store.rows.shard)?;
+        drop_replaced(tables, &store.rows.shard)?;
         let keyspace = tables.new_keyspace()?;
         claim.keep();
         Ok(Self { store, keyspace, row: None, invalid: false })
@@ -40,7 +40,7 @@ impl SnapshotWriter {
     /// Resumes where an earlier writer stopped.
     pub(crate) fn resume(store: ShardStore, partial: PartialSnapshot) -> Result<Self, SnapshotError> {
         let claim = InstallClaim::of(&store)?;
-        let row = store.rows.shard.unfinished.partial().filter(|row| row.partial() == partial);
+        let row = store.rows.shard.partial().filter(|row| row.partial() == partial);
         let row = row.ok_or(SnapshotError::CannotResume)?;
         failpoint::pass(Point::SnapshotResume);
         claim.keep();
@@ -67,19 +67,6 @@ impl SnapshotWriter {
         failpoint::pass(Point::SnapshotChunk);
         self.store.rows.tables.write_partial(&self.store.rows.shard, ops, &row)?;
         self.row = Some(row);
-        Ok(())
-    }
-
-    /// Drops the base, an earlier partial snapshot that was kept so that its rows could be reused.
-    fn drop_base(&self) -> Result<(), StoreError> {
-        let (rows, shard) = (&self.store.rows, &self.store.rows.shard);
-        let Some(base) = shard.unfinished.base() else { return Ok(()) };
-        let ops = vec![WriteOp::Delete(directory::base_key(shard.id).into())];
-        match rows.lack_erasures_of(base.keyspace)? {
-            true => rows.tables.drop_and_scrub(base.keyspace, ops)?,
-            false => rows.tables.write([ops, drop_keyspace(base.keyspace)].concat())?,
-        }
-        shard.unfinished.set_base(None);
         Ok(())
     }
 
@@ -116,7 +103,6 @@ impl SnapshotWriter {
             true => self.store.rows.tables.drop_and_scrub(old, Vec::new())?,
             false => self.store.rows.tables.write(drop_keyspace(old))?,
         }
-        self.drop_base()?;
         Ok(row.mark)
     }
 }
@@ -173,48 +159,34 @@ pub(crate) fn decode_rows(
     Ok((ops, row))
 }
 
-/// Drops an unfinished snapshot and its base, unless the snapshot has advanced or is being received.
+/// Drops an unfinished snapshot, unless the snapshot has advanced or is being received.
 pub(crate) fn abandon(store: &ShardStore, partial: PartialSnapshot) -> Result<(), SnapshotError> {
     let Ok(_claim) = InstallClaim::of(store) else { return Ok(()) };
     let shard = &store.rows.shard;
-    if shard.unfinished.newest() == Some(partial) {
+    if store.partial() == Some(partial) {
         discard(&store.rows.tables, shard)?;
-        if let Some(base) = shard.unfinished.base() {
-            let mut ops = drop_keyspace(base.keyspace);
-            ops.push(WriteOp::Delete(directory::base_key(shard.id).into()));
-            store.rows.tables.write(ops)?;
-            shard.unfinished.set_base(None);
-        }
     }
     Ok(())
 }
 
-/// Turns the shard's partial snapshot into the base for the next transfer. If a base already exists, keeps whichever
-/// got further.
-fn set_aside(tables: &Tables, shard: &ShardTables) -> Result<(), StoreError> {
-    let Some(row) = shard.unfinished.partial() else { return Ok(()) };
-    let (kept, gone) = match shard.unfinished.base() {
-        Some(base) if base.last_key > row.last_key => (base, Some(row)),
-        base => (row, base),
-    };
+/// Drops the shard's partial snapshot in favour of another. It may hold content that has been erased since, which
+/// nothing else would scrub.
+fn drop_replaced(tables: &Tables, shard: &ShardTables) -> Result<(), StoreError> {
+    let Some(row) = shard.partial() else { return Ok(()) };
     failpoint::pass(Point::SnapshotDiscard);
-    let mut ops = gone.map_or_else(Vec::new, |gone| drop_keyspace(gone.keyspace));
-    ops.push(WriteOp::Delete(directory::partial_key(shard.id).into()));
-    ops.push(WriteOp::Put(directory::base_key(shard.id).into(), kept.encode().into()));
-    tables.write(ops)?;
-    shard.unfinished.set_partial(None);
-    shard.unfinished.set_base(Some(kept));
+    tables.drop_and_scrub(row.keyspace, vec![WriteOp::Delete(directory::partial_key(shard.id).into())])?;
+    shard.set_partial(None);
     Ok(())
 }
 
 /// Drops the shard's unfinished snapshot, if there is one.
 fn discard(tables: &Tables, shard: &ShardTables) -> Result<(), StoreError> {
-    let Some(row) = shard.unfinished.partial() else { return Ok(()) };
+    let Some(row) = shard.partial() else { return Ok(()) };
     failpoint::pass(Point::SnapshotDiscard);
     let mut ops = drop_keyspace(row.keyspace);
     ops.push(WriteOp::Delete(directory::partial_key(shard.id).into()));
     tables.write(ops)?;
-    shard.unfinished.set_partial(None);
+    shard.set_partial(None);
     Ok(())
 }
 

@@ -23,7 +23,7 @@ const PARTIAL: u8 = b'P';
 const FORMER: u8 = b'F';
 const PENDING_ERASURES: u8 = b'E';
 const LEFTOVERS: u8 = b'L';
-/// Older releases treat the keyspace of a base snapshot as unused.
+/// A replaced partial snapshot, which releases up to 0.4 keep. A start drops it.
 const BASE: u8 = b'B';
 const VERSION: u8 = 1;
 
@@ -210,7 +210,7 @@ pub(crate) fn partials(view: &dyn View) -> Result<Vec<(ShardId, PartialRow)>, St
     partials_of(view, PARTIAL)
 }
 
-/// Lists the base snapshots: earlier partial snapshots whose rows a new transfer can reuse.
+/// Lists the replaced partial snapshots that an earlier release has left.
 pub(crate) fn bases(view: &dyn View) -> Result<Vec<(ShardId, PartialRow)>, StoreError> {
     partials_of(view, BASE)
 }

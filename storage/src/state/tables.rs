@@ -23,7 +23,7 @@ use crate::locked;
 use crate::log::Front;
 use crate::mark::{AppliedMark, LogPosition};
 use crate::options::FatalHook;
-use crate::snapshot::partial::{PartialRow, UnfinishedSnapshots};
+use crate::snapshot::partial::PartialRow;
 use crate::stats::Stats;
 
 /// A shard's current generation of rows.
@@ -49,10 +49,19 @@ pub(crate) struct ShardTables {
     pub(crate) has_former: AtomicBool,
     /// The bytes of rows committed since the store was opened.
     written: AtomicU64,
-    pub(crate) unfinished: UnfinishedSnapshots,
+    /// The snapshot that is being received. Only the holder of the shard's `InstallClaim` changes it.
+    partial: Mutex<Option<PartialRow>>,
 }
 
 impl ShardTables {
+    pub(crate) fn partial(&self) -> Option<PartialRow> {
+        locked(&self.partial).clone()
+    }
+
+    pub(crate) fn set_partial(&self, row: Option<PartialRow>) {
+        *locked(&self.partial) = row;
+    }
+
     pub(crate) fn current(&self) -> RwLockReadGuard<'_, CurrentGeneration> {
         self.current.read().unwrap_or_else(PoisonError::into_inner)
     }
@@ -169,7 +178,7 @@ impl Tables {
             installing: AtomicBool::new(false),
             has_former: AtomicBool::new(false),
             written: AtomicU64::new(0),
-            unfinished: UnfinishedSnapshots::default(),
+            partial: Mutex::default(),
         };
         self.shards().insert(id, Arc::new(tables));
     }
@@ -229,7 +238,7 @@ impl Tables {
             return Err(StoreError::ShardGone);
         }
         self.write(rows)?;
-        shard.unfinished.set_partial(Some(row.clone()));
+        shard.set_partial(Some(row.clone()));
         Ok(())
     }
 
@@ -350,7 +359,7 @@ impl Tables {
                 WriteOp::Put(directory::mark_key(shard.id).into(), directory::mark_row(&mark, logged).into()),
                 WriteOp::Delete(directory::partial_key(shard.id).into()),
             ])?;
-            shard.unfinished.set_partial(None);
+            shard.set_partial(None);
             let old = current.row.keyspace;
             current.row = row;
             current.users = UserFilter::default();
@@ -385,22 +394,21 @@ impl Tables {
         self.flush()
     }
 
-    /// Drops the rows and unfinished snapshots of a shard that is marked as removed and is no longer in the log. Flush
+    /// Drops the rows and the partial snapshot of a shard that is marked as removed and is no longer in the log. Flush
     /// before creating the shard again, or the `removed` flag could apply to the next replica.
     pub(crate) fn finish_remove(
         &self,
         id: ShardId,
         keyspace: Keyspace,
-        unfinished: Vec<Keyspace>,
+        partial: Option<Keyspace>,
     ) -> Result<(), StoreError> {
         failpoint::pass(Point::ShardRemoved);
         let mut ops = vec![
             WriteOp::Delete(directory::shard_key(id).into()),
             WriteOp::Delete(directory::mark_key(id).into()),
             WriteOp::Delete(directory::partial_key(id).into()),
-            WriteOp::Delete(directory::base_key(id).into()),
         ];
-        ops.extend(unfinished.into_iter().flat_map(drop_keyspace));
+        ops.extend(partial.into_iter().flat_map(drop_keyspace));
         self.drop_removed_rows(keyspace, ops)
     }
 
@@ -411,18 +419,15 @@ impl Tables {
         };
         for (id, row) in directory::partials(self.engine.as_ref())? {
             match wanted(id, &row) {
-                Some(shard) => shard.unfinished.set_partial(Some(row)),
+                Some(shard) => shard.set_partial(Some(row)),
                 None => self.write(vec![WriteOp::Delete(directory::partial_key(id).into())])?,
             }
         }
         for (id, row) in directory::bases(self.engine.as_ref())? {
-            match wanted(id, &row) {
-                Some(shard) => shard.unfinished.set_base(Some(row)),
-                None => self.write(vec![WriteOp::Delete(directory::base_key(id).into())])?,
-            }
+            self.drop_and_scrub(row.keyspace, vec![WriteOp::Delete(directory::base_key(id).into())])?;
         }
         let shards: Vec<_> = self.shards().values().cloned().collect();
-        let partials = shards.iter().flat_map(|shard| shard.unfinished.all()).map(|row| row.keyspace);
+        let partials = shards.iter().filter_map(|shard| shard.partial()).map(|row| row.keyspace);
         let used: Vec<Keyspace> = shards.iter().map(|s| s.current().row.keyspace).chain(partials).collect();
         let next = *locked(&self.next_keyspace);
         for keyspace in (1..next).filter(|k| !used.contains(k)) {

@@ -21,9 +21,8 @@ pub(crate) const SEEDS: u64 = 300;
 /// The bugs that the simulation may miss, with the tests that detect each. Either another safeguard masks the bug, or
 /// it needs what no run has: files, workers, backups, archived history, branches of confined rooms, or a long snapshot
 /// transfer.
-const ELSEWHERE: [(Bug, &str); 24] = [
+const ELSEWHERE: [(Bug, &str); 23] = [
     (Bug::DamageTruncatesLog, "storage/tests/damage.rs"),
-    (Bug::OwnRowsUnchecked, "storage/tests/snapshot.rs"),
     (Bug::LogPurgedDuringTransfer, "node/src/shard/tests/transfers.rs"),
     (Bug::NoteDeletesFile, "workers/cleanup/src/unsent.rs"),
     (Bug::RecoveryByOldVoters, "node/src/rebuild/remains.rs"),

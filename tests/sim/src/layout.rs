@@ -26,7 +26,7 @@ pub(crate) const SHARDS: usize = 2;
 pub(crate) const SITES: [&str; 3] = ["boston", "denver", "bangalore"];
 /// The amount of log that a node keeps: two segments.
 const LOG_BYTES: u64 = 512 << 10;
-/// The size of snapshot chunks. It is small, so that a receiver can already have some of them.
+/// The size of snapshot chunks. It is small, so that a transfer can be interrupted and resumed.
 const CHUNK_BYTES: usize = 2 << 10;
 /// How long a node keeps a replica that has moved away. It is longer than the search for a leader may take, and short
 /// enough for the replica to return within a run.

@@ -118,15 +118,13 @@ async fn interrupted_snapshot_resumes_during_concurrent_writes() {
 const KEEP: Duration = Duration::from_millis(1_200);
 const DURATION_FACTOR: u32 = 3;
 
-/// Returns a tuning for transfers that outlast `KEEP`. Its chunks are small, so that two snapshots have most of them in
-/// common.
+/// Returns a tuning for transfers that outlast `KEEP`. Its chunks are small, so that it makes progress often.
 fn long_transfer() -> Tuning {
     let rate = (LONG_MESSAGES as f64 * 16_000.0 / KEEP.as_secs_f64()) as u64 / u64::from(DURATION_FACTOR);
     Tuning { snapshot_keep: KEEP, snapshot_bytes_per_second: rate, snapshot_chunk_bytes: 64 << 10, ..slow() }
 }
 
-// Promise heals-itself: A snapshot transfer continues however long it takes, and under any leader. If the log has been
-// purged, only the changed rows are sent again.
+// Promise heals-itself: A snapshot transfer continues however long it takes.
 /// The deliberate bug `log-leaves-copy` makes this test fail; see docs/contribute/simulation.md.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn log_is_kept_while_a_slow_snapshot_makes_progress() {
@@ -148,12 +146,12 @@ async fn log_is_kept_while_a_slow_snapshot_makes_progress() {
 
 // Promise heals-itself.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn snapshot_resumes_from_a_new_leader() {
+async fn new_leader_replaces_a_partial_snapshot() {
     let (cluster, joining, _) = start_adding_node(long_transfer()).await;
     let total = (LONG_MESSAGES * 16_000 / (64 << 10)) as u32;
     wait_for_chunks(&cluster, total / 2, 0).await;
     joining.abort();
-    let (before, former) = (received(&cluster), cluster.leader().await);
+    let former = cluster.leader().await;
     let next = (former + 1) % 3;
     let handed = cluster.nodes[former].host().transfer_leader(SHARD, cluster.nodes[next].info.id).await;
     handed.expect("another node leads");
@@ -163,8 +161,7 @@ async fn snapshot_resumes_from_a_new_leader() {
     joined.expect("the fourth node becomes a member");
     let status = cluster.settled().await;
     assert_eq!((status.record.size, status.voters.len()), (2 + LONG_MESSAGES, 4));
-    let after = received(&cluster) - before;
-    assert!(after < LONG_MESSAGES * 16_000 * 2 / 3, "{after} bytes came after {before}");
+    assert_eq!(cluster.nodes[3].host().store(SHARD).expect("it hosts the shard").partial(), None);
     assert_rows_equal(&cluster);
 }
 
@@ -198,7 +195,7 @@ async fn snapshot_resumes_from_flushed_chunks_after_power_failure() {
 
 // Promise heals-itself.
 /// The leader keeps retrying a snapshot to the stopped node, but retains no log for it. When the node returns, it
-/// receives only the changed rows.
+/// receives a snapshot.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn stopped_node_does_not_block_log_purging() {
     let tuning = Tuning { snapshot_entries: 20, keep_entries: 0, snapshot_chunk_bytes: 16 << 10, ..tuning() };
@@ -226,8 +223,7 @@ async fn stopped_node_does_not_block_log_purging() {
     cluster.revive(stopped).await;
     assert_eq!(cluster.settled().await.record.size, 1 + before + id);
     let received = cluster.nodes[stopped].host().transfers().received_bytes();
-    // Only new rows are transferred. How many depends on how soon the logs were purged.
-    assert!(received > 0 && received < before * 16_000 / 2 + id * 1_000, "{received} bytes came after {id} messages");
+    assert!(received >= before * 16_000, "{received} bytes came after {id} messages");
     assert_rows_equal(&cluster);
 }
 
