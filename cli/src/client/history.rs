@@ -17,6 +17,8 @@ use crate::output::waiting::waiting_for;
 use crate::output::{Output, render};
 
 const MAX_PAGE_SIZE: usize = 1_000;
+/// How long a table waits for a further page of older events. A node waits up to three seconds for an archived page.
+const OLDER_PAGE_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// Prints a part of a room's history, oldest first, and the data's age if a stale read was allowed.
 ///
@@ -144,7 +146,18 @@ impl Reader<'_> {
         let (limit, mut part, mut before) = (self.args.limit as usize, HistorySlice::default(), from);
         let mut size = limit;
         while part.events.len() < limit && before > 1 {
-            let mut page = self.page(size, 0, before).await?;
+            let may_stop = self.args.options.output == Output::Table && !part.events.is_empty();
+            let reading = self.page(size, 0, before);
+            let mut page = if may_stop {
+                // An outage of the history stores must not hide the recent events.
+                let Ok(page) = tokio::time::timeout(OLDER_PAGE_TIMEOUT, reading).await else {
+                    eprintln!("(older history is temporarily unavailable)");
+                    break;
+                };
+                page?
+            } else {
+                reading.await?
+            };
             keep_newest(&mut page, limit - part.events.len());
             size = next_page_size(&page, limit - part.events.len());
             part.older = Some(page.from_seq).filter(|from| *from > 1 && *from < before);

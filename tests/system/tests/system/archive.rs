@@ -178,6 +178,10 @@ async fn store_outage_stops_only_old_history_and_turning_archiving_off_recalls_i
     config.deadline = Duration::from_secs(3);
     let impatient = Client::connect(config).await.expect("connected");
     assert_unavailable(impatient.history(&room, 0, 0, 100).await);
+    let newest = impatient.history(&room, 0, u64::MAX, 100).await.expect("the part above the archive");
+    assert!(newest.from_seq > seqs[0] && has_text(&newest.events, "during the outage"), "{newest:?}");
+    assert!(newest.gaps.iter().all(|gap| gap.from_seq >= newest.from_seq));
+    assert_unavailable(impatient.history(&room, 0, seqs[0] + 1, 100).await);
     assert_unavailable(impatient.edit(&room, seqs[0], "refused").await);
     assert!(metric(&cluster.ready.nodes[0].metrics, "hansard_node_archive_fetch_failures_total") > 0);
     set_available(&data, STORES[1], true);

@@ -4,6 +4,7 @@ use std::{sync::Arc, time::Duration};
 
 use hansard_domain::{
     Refusal, RoomId,
+    archive::PageKind,
     file::files_text,
     limits::{MAX_PAGE_BYTES, MAX_STALENESS_MS},
     read::{self, HistoryRequest},
@@ -94,7 +95,17 @@ pub(crate) fn query(
     };
     let shard = shard.clone();
     Ok(move |rows: &ShardRows| match shard.is_visible_to(rows, person, room, false)? {
-        true => read::history(rows, person, room, &request),
+        true => match read::history(rows, person, room, &request) {
+            Err(StoreError::NeedsPage(missing)) if request.before > 0 && missing.kind == PageKind::Room(room) => {
+                // The newer entries do not depend on the store. The request for the next page fails instead.
+                let newer = HistoryRequest { after: request.after.max(missing.last), ..request };
+                match read::history(rows, person, room, &newer)? {
+                    Ok(page) if page.from == 0 => Err(StoreError::NeedsPage(missing)),
+                    page => Ok(page),
+                }
+            }
+            page => page,
+        },
         false => Ok(Err(Refusal::RoomUnknown)),
     })
 }
