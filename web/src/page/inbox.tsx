@@ -6,13 +6,14 @@ import { useEffect, useRef, useState } from 'preact/hooks';
 import type { ListInboxResponseJson, MentionJson } from '../gen/hansard/v1/message_pb.ts';
 import { Excerpt } from './panel/excerpt.tsx';
 import { showError } from './room/actions.ts';
+import { messageOf } from './room/open-room.ts';
 import { RoomTitle } from './room/title.tsx';
 import { navigate, queryParams } from './route.ts';
 import { hasLevel3 } from './server.ts';
 import { call, erased, isErased, request, roomOf, unreadInInbox } from './session.ts';
 import { Icon } from './ui/icon.tsx';
 import { Page } from './ui/page.tsx';
-import { Empty, Loading } from './ui/states.tsx';
+import { Empty, Failed, Loading } from './ui/states.tsx';
 import { markMentionRead } from './unread.ts';
 import { t } from './words.ts';
 import { Unacknowledged, writingExtras } from './writing/lazy.ts';
@@ -29,11 +30,13 @@ export function Inbox(): VNode {
   const [found, setFound] = useState<MentionJson[]>();
   const [next, setNext] = useState('');
   const [isIncomplete, setIncomplete] = useState(false);
+  const [failure, setFailure] = useState<{ text: string; retry: () => void }>();
   const method = hasLevel3.value ? 'MessageService/ListInbox' : 'MessageService/ListMentions';
   // Responses may arrive out of order, so use only the response to the latest request.
   const latestRequest = useRef(0);
   const read = (pageToken: string): void => {
     const requestNumber = ++latestRequest.current;
+    setFailure(undefined);
     call<ListInboxResponseJson>(method, { pageSize: PAGE, pageToken }).then(
       ({ mentions = [], nextPageToken = '', incomplete = false }) => {
         if (requestNumber !== latestRequest.current) return;
@@ -41,7 +44,10 @@ export function Inbox(): VNode {
         setFound(before => (pageToken ? [...(before ?? []), ...mentions] : mentions));
         setNext(nextPageToken);
       },
-      showError,
+      (error: unknown) => {
+        if (requestNumber === latestRequest.current)
+          setFailure({ text: messageOf(error), retry: () => read(pageToken) });
+      },
     );
   };
   const extras = writingExtras.value;
@@ -59,8 +65,9 @@ export function Inbox(): VNode {
     <Page title={t('inbox')}>
       {isIncomplete && <p class="quiet">{t('inbox-incomplete')}</p>}
       {hasLevel3.value && <Unacknowledged />}
+      {failure && <Failed {...failure} />}
       {!found ? (
-        <Loading />
+        !failure && <Loading />
       ) : found.length ? (
         <section>
           <h2>{t('inbox-messages')}</h2>
@@ -107,7 +114,7 @@ export function Inbox(): VNode {
           </ul>
         </section>
       ) : (
-        <Empty title={t('no-mentions')} text={t('no-mentions-text')} />
+        !failure && <Empty title={t('no-mentions')} text={t('no-mentions-text')} />
       )}
       {next && (
         <button type="button" class="button" onClick={() => read(next)}>

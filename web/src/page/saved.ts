@@ -1,6 +1,7 @@
 // The user's saved messages and their reminders.
 import { computed, effect, signal, untracked } from '@preact/signals';
 import type { ListSavedResponseJson } from '../gen/hansard/v1/message_pb.ts';
+import { isHistoryUnavailable } from '../session/fault.ts';
 import { clusterNow, ensureClockSynced } from '../shared/clock.ts';
 import type { EventJson } from '../shared/messages.ts';
 import { closeNotification, notifyOfReminder } from './notify.ts';
@@ -12,6 +13,8 @@ import { t } from './words.ts';
 const PAGE = 1000;
 /** The longest timer used. Timers pause while a laptop sleeps, and fire immediately if longer than 24 days. */
 const MAX_TIMER_MS = 15_000;
+/** The delay before the list is loaded again while archived history is unavailable. */
+const RETRY_MS = 30_000;
 
 export interface Place {
   room: string;
@@ -49,6 +52,7 @@ export function unsave({ room, seq }: Place): Promise<unknown> {
 
 let isReading = false;
 let isStale = false;
+let retryTimer: ReturnType<typeof setTimeout> | undefined;
 
 /** Reloads the list. Loads run one at a time, so responses stay in order; calls during a load cause one more load. */
 export async function readSaved(): Promise<void> {
@@ -59,11 +63,14 @@ export async function readSaved(): Promise<void> {
   await ensureClockSynced();
   while (isStale && me.peek()) {
     isStale = false;
+    clearTimeout(retryTimer);
     try {
       setSaved(await readPages());
       savedFault.value = '';
     } catch (error) {
       savedFault.value = messageOf(error);
+      // Reminders need the list, even if its page is not open.
+      if (isHistoryUnavailable(error)) retryTimer = setTimeout(readSaved, RETRY_MS);
     }
   }
   isReading = false;

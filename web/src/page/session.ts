@@ -369,6 +369,8 @@ interface SendOptions {
   place?: string;
   /** The id of the refused change that this change replaces. */
   replacesId?: string;
+  /** The request id, if an earlier attempt with it may have been committed. */
+  id?: string | undefined;
   files?: readonly SentFile[] | undefined;
 }
 
@@ -383,9 +385,8 @@ export async function send(
   room: string,
   method: string,
   body: Unsent['body'],
-  { place = '', replacesId, files = [] }: SendOptions = {},
+  { place = '', replacesId, id = generateId(), files = [] }: SendOptions = {},
 ): Promise<boolean> {
-  const id = generateId();
   const peer = roomOf(room).peek()?.peer;
   const fresh: Unsent = { id, person: me.peek(), room, peer, method, body, files, written: Date.now() };
   storing.value = [...storing.value, fresh];

@@ -1,9 +1,11 @@
 // Calls over the session. Each call is retried until its outcome is known, even across reconnects. That is safe,
 // because reads are idempotent and every change carries a request id.
 import type { ConnectRequestJson, ReplyJson } from '../gen/hansard/v1/session_pb.ts';
+import { isTooOld, TOO_OLD } from '../shared/request-age.ts';
 import {
   type Fault,
   faultOf,
+  HISTORY_UNAVAILABLE,
   isRetryable,
   NOTICE,
   OFFICE_ISOLATED,
@@ -30,6 +32,7 @@ interface PendingCall {
   resolve(body: never): void;
   reject(error: Refused): void;
   tries: number;
+  started: number;
   /** The remaining retries after unstored refusals. Set once an attempt has ended with an unknown outcome. */
   rechecks?: number;
   /** Fail on a transient error instead of retrying. */
@@ -58,7 +61,7 @@ export class Calls {
   /** Calls a method such as `RoomService/GetRoom`, and resolves to its response message. */
   call<Result>(method: string, body: object, once = false, onRetry?: PendingCall['onRetry']): Promise<Result> {
     return new Promise((resolve, reject) => {
-      this.queue.push({ method, body, resolve, reject, tries: 0, once, onRetry });
+      this.queue.push({ method, body, resolve, reject, tries: 0, started: Date.now(), once, onRetry });
       this.next();
     });
   }
@@ -110,7 +113,9 @@ export class Calls {
     // In an isolated office, fail a call only on its first attempt, because only then is it known to have had no
     // effect.
     const isIsolated = fault.reason === OFFICE_ISOLATED && !pending.tries && !MESSAGE_WRITES.test(pending.method);
-    if ((pending.once || isIsolated || !isRetryable(fault)) && fault.code !== UNAUTHENTICATED)
+    // An outage of the history stores can be long. The user must learn of it, and later messages must not wait.
+    const needsArchive = fault.reason === HISTORY_UNAVAILABLE && fault.code !== UNAVAILABLE;
+    if ((pending.once || isIsolated || needsArchive || !isRetryable(fault)) && fault.code !== UNAUTHENTICATED)
       return pending.reject(new Refused(fault));
     const wait = fault.after ?? Math.min(3000, 50 * 2 ** pending.tries);
     pending.tries++;
@@ -127,6 +132,10 @@ export class Calls {
     while (this.up && this.inFlight.size < MAX_IN_FLIGHT) {
       const pending = this.queue.shift();
       if (!pending) return;
+      if ('requestId' in pending.body && isTooOld(pending.started)) {
+        pending.reject(new Refused(TOO_OLD));
+        continue;
+      }
       const id = String(++this.lastId);
       const read =
         this.onStale && STALE_READ_METHODS.exec(pending.method)?.[1]?.replace(/./, first => first.toLowerCase());

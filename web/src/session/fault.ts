@@ -26,6 +26,8 @@ export const UNAUTHENTICATED = 16;
 export const NOTICE = 'NOTICE_NOT_ACCEPTED';
 /** The router's office is isolated, and cannot reach the shard that the call needs. */
 export const OFFICE_ISOLATED = 'OFFICE_ALONE';
+/** The call needs archived history, which the servers cannot read now. */
+export const HISTORY_UNAVAILABLE = 'HISTORY_UNAVAILABLE';
 
 export function faultOf(status: StatusJson | undefined): Fault {
   const fault: Fault = { code: status?.code ?? 2, reason: '', message: status?.message ?? '' };
@@ -60,4 +62,8 @@ export class Refused extends Error {
     super(fault.message);
     this.fault = fault;
   }
+}
+
+export function isHistoryUnavailable(error: unknown): boolean {
+  return error instanceof Refused && error.fault.reason === HISTORY_UNAVAILABLE;
 }

@@ -4,6 +4,7 @@ import type { CommitJson } from '../gen/hansard/v1/room_pb.ts';
 import { generateId } from '../shared/id.ts';
 import type { EventJson, Unsent } from '../shared/messages.ts';
 import type { Kept } from '../shared/provisional.ts';
+import { isTooOld, TOO_OLD } from '../shared/request-age.ts';
 import { readUnsent, replaceUnsent } from '../shared/store.ts';
 import type { Calls } from './calls.ts';
 import { HELD, Refused, UNAUTHENTICATED } from './fault.ts';
@@ -100,6 +101,7 @@ export class Outbox {
     if (!pending) return;
     this.inFlight.set(room, pending.id);
     try {
+      if (isTooOld(pending.written)) throw new Refused(TOO_OLD);
       // These two fields are for the outbox only. They request an extra call after and before this call.
       const { acknowledgeBy: _, cancels, ...fields } = pending.body;
       // If the scheduled message has already been sent, this call is refused, so the message is not sent twice.

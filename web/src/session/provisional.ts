@@ -4,6 +4,7 @@ import type { CommitJson } from '../gen/hansard/v1/room_pb.ts';
 import { generateId } from '../shared/id.ts';
 import type { EventJson, GapJson, Unsent } from '../shared/messages.ts';
 import { type Kept, MAX_KEPT, type ProvisionalMark, toKept } from '../shared/provisional.ts';
+import { isTooOld, TOO_OLD } from '../shared/request-age.ts';
 import type { Calls } from './calls.ts';
 import { isRetryable, Refused } from './fault.ts';
 
@@ -137,6 +138,7 @@ export class Provisional {
 
   private async resend(kept: Kept, room = kept.room, body = kept.body): Promise<void> {
     if (!this.entries.has(kept.id)) return;
+    if (isTooOld(kept.written)) throw new Refused(TOO_OLD);
     let commit: CommitJson;
     try {
       ({ commit } = await this.calls.call<{ commit: CommitJson }>(

@@ -4,6 +4,7 @@ import type { GetPeopleResponseJson } from '../gen/hansard/v1/person_pb.ts';
 import type { CommitJson } from '../gen/hansard/v1/room_pb.ts';
 import type { Unsent } from '../shared/messages.ts';
 import { toKept } from '../shared/provisional.ts';
+import { isTooOld } from '../shared/request-age.ts';
 import { closeNotifications, isPageVisible, readSetup, showNotification } from './notifications.ts';
 import { connect } from './router.ts';
 
@@ -36,7 +37,8 @@ export async function flush(): Promise<void> {
 }
 
 /**
- * Returns the rooms that still have unsent messages. Refusals, and requests that need two calls, are left to the page.
+ * Returns the rooms that still have unsent messages. Refusals, old requests and those that need two calls are left to
+ * the page.
  */
 async function send(waiting: Unsent[], store: () => IDBObjectStore): Promise<Iterable<string>> {
   const { call } = await connect();
@@ -46,6 +48,7 @@ async function send(waiting: Unsent[], store: () => IDBObjectStore): Promise<Ite
     const { id, person, room, method, body, order = 0 } = unsent;
     if (person !== people?.[0]?.id || stuck.has(room)) continue;
     const response =
+      !isTooOld(unsent.written) &&
       !body.acknowledgeBy &&
       !body.cancels &&
       (await call<{ commit?: CommitJson }>(method, { ...body, requestId: id, room }).catch(() => undefined));

@@ -52,7 +52,6 @@ directory = Directory
 files-here = Shared files
 drafts-refused = not sent
 archived-rooms = Archived rooms
-archived-note = This room is archived. You can still read and search it.
 archived-ask = An owner can unarchive it.
 unarchive-room = Unarchive
 alone = You're the only member so far.
@@ -304,6 +303,7 @@ refused-contact-needed = Company policy requires an approved contact request.
 refused-person-inactive = This account is deactivated or suspended. Ask your IT team, or the person who invited you.
 refused-content-refused = Company policy doesn't allow this content.
 refused-file-barred = Company policy doesn't allow this file in this room.
+refused-history-unavailable = Older messages are temporarily unavailable.
 
 ## Compliance
 record = Compliance

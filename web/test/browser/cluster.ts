@@ -1,7 +1,7 @@
 // Runs a cluster of three nodes and two routers with `hansard dev`, and makes API calls as test users.
 import { type ChildProcess, execFile, execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { existsSync, mkdtempSync, readFileSync, rmSync, watch } from 'node:fs';
+import { existsSync, mkdtempSync, readFileSync, renameSync, rmSync, watch } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { setTimeout as wait } from 'node:timers/promises';
@@ -16,6 +16,7 @@ const RETRY_MS = 500;
 const BATCH_SIZE = 40;
 
 interface ReadyFile {
+  nodes: { metrics: string }[];
   routers: { name: string; ws: string }[];
   /** Room ids by name. Only present in a cluster with offices. */
   rooms?: Record<string, string>;
@@ -88,6 +89,20 @@ export class Cluster {
   controlOffice(action: 'cut' | 'join' | 'burn', office: string): void {
     const quiet = action === 'cut' ? ['--quiet'] : [];
     execFileSync(program, ['dev', action, office, ...quiet, '--data', this.data], { stdio: 'ignore' });
+  }
+
+  /** Waits until the first node has archived history. Requires `--archive`. */
+  async waitArchived(): Promise<void> {
+    const url = `http://${this.ready.nodes[0]?.metrics.replace(/^http:\/\/|\/metrics$/g, '')}/metrics`;
+    while (!/^hansard_node_shard_has_archive\S* 1/m.test(await (await fetch(url)).text())) await wait(RETRY_MS);
+  }
+
+  /** Empties the history stores, or undoes that. */
+  setHistoryAvailable(isAvailable: boolean): void {
+    for (const store of ['history', 'history-mirror']) {
+      const [here, away] = [join(this.data, store, 'history'), join(this.data, `${store}-away`)];
+      renameSync(isAvailable ? away : here, isAvailable ? here : away);
+    }
   }
 
   /** Returns the id of a predefined room. Requires a cluster with offices. */

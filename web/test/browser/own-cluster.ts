@@ -8,9 +8,10 @@ export async function ownCluster(
   context: TestContext,
   shards = 1,
   hasSearch = false,
+  flags: string[] = [],
 ): Promise<{ cluster: Cluster; people: People }> {
   const search = hasSearch ? [] : ['--no-search'];
-  const cluster = await Cluster.start(undefined, ['--nodes=1', `--shards=${shards}`, ...search, '--no-push']);
+  const cluster = await Cluster.start(undefined, ['--nodes=1', `--shards=${shards}`, ...search, '--no-push', ...flags]);
   context.after(() => cluster.stop());
   const people = await People.start(cluster);
   context.after(() => people.browser.close());

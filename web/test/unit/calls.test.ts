@@ -3,7 +3,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { Calls } from '../../src/session/calls.ts';
-import { Refused } from '../../src/session/fault.ts';
+import { isHistoryUnavailable, Refused } from '../../src/session/fault.ts';
+import { TOO_OLD } from '../../src/shared/request-age.ts';
 
 test('refuseAll cancels a user’s queued, in-flight and retrying calls', async t => {
   t.mock.timers.enable({ apis: ['setTimeout'] });
@@ -62,4 +63,33 @@ test('an unstored refusal is final, unless an earlier attempt of a change may be
   calls.begin();
   for (let attempt = 0; attempt <= 12; attempt++) fail(8, 'TOO_MANY_TODAY');
   await assert.rejects(unknown, hasCode(14));
+});
+
+test('a call that needs unavailable history fails at once', async () => {
+  const calls = new Calls(
+    () => true,
+    () => undefined,
+  );
+  calls.begin();
+  const requests = [calls.call('A/Read', {}), calls.call('A/Change', { requestId: '1' })];
+  const details = [{ '@type': '', reason: 'HISTORY_UNAVAILABLE', retryDelay: '1s' }];
+  for (const id of ['1', '2']) calls.onReply({ id, status: { code: 8, details } });
+  for (const call of requests) await assert.rejects(call, isHistoryUnavailable);
+});
+
+test('a change is not retried after a disconnection of over 30 days', async t => {
+  t.mock.timers.enable({ apis: ['Date'] });
+  const sentMethods: (string | undefined)[] = [];
+  const calls = new Calls(
+    ({ call }) => sentMethods.push(call?.method) > 0,
+    () => undefined,
+  );
+  calls.begin();
+  const change = calls.call('A/Change', { requestId: '1' });
+  void calls.call('A/Read', {});
+  calls.pause();
+  t.mock.timers.tick(31 * 86_400_000);
+  calls.begin();
+  await assert.rejects(change, { fault: TOO_OLD });
+  assert.deepEqual(sentMethods, ['hansard.v1.A/Change', 'hansard.v1.A/Read', 'hansard.v1.A/Read']);
 });

@@ -23,7 +23,14 @@ test('only requests that revoke access check for unreached offices', () => {
 });
 
 test('final acks and scheduled messages are not kept for resending', () => {
-  const sent = { id: '1', person: 'ann', room: 'r', method: 'MessageService/SendMessage', body: {}, written: 0 };
+  const sent = {
+    id: '1',
+    person: 'ann',
+    room: 'r',
+    method: 'MessageService/SendMessage',
+    body: {},
+    written: Date.now(),
+  };
   const commit = { seq: '5', provisional: true };
   assert.equal(toKept(sent, commit)?.seq, 5);
   assert.equal(toKept(sent, { seq: '5' }), undefined);

@@ -9,7 +9,11 @@ import type { Unsent } from '../../src/shared/messages.ts';
  * Sends a message to a mock router that refuses one method. Returns the router's requests and the entries that remain
  * in the outbox.
  */
-async function send(body: Unsent['body'], refusedMethod = ''): Promise<{ requests: object[]; remaining: object[] }> {
+async function send(
+  body: Unsent['body'],
+  refusedMethod = '',
+  written = Date.now(),
+): Promise<{ requests: object[]; remaining: object[] }> {
   const requests: object[] = [];
   const calls = new Calls(
     ({ call: { id = '', method = '', body } = {} }) => {
@@ -29,7 +33,7 @@ async function send(body: Unsent['body'], refusedMethod = ''): Promise<{ request
     () => undefined,
     { acknowledged: async () => undefined, restore: () => undefined },
   );
-  outbox.add({ id: '1', person: 'ann', room: 'r', method: 'MessageService/SendMessage', body, written: 0 });
+  outbox.add({ id: '1', person: 'ann', room: 'r', method: 'MessageService/SendMessage', body, written });
   await settled();
   return { requests, remaining: outbox.list().map(({ body }) => body) };
 }
@@ -48,4 +52,13 @@ test('a scheduled message’s replacement is sent only if the cancellation succe
   const [message, cancel] = [{ text: 'a', cancels: { seq: '3' } }, { CancelScheduled: { seq: '3' } }];
   assert.deepEqual(await send(message), { requests: [cancel, { SendMessage: { text: 'a' } }], remaining: [] });
   assert.deepEqual(await send(message, 'CancelScheduled'), { requests: [cancel], remaining: [message] });
+});
+
+test('a message that is older than 30 days stays in the outbox without being sent', async () => {
+  const [message, day] = [{ text: 'a' }, 86_400_000];
+  assert.deepEqual(await send(message, '', Date.now() - 29 * day), {
+    requests: [{ SendMessage: message }],
+    remaining: [],
+  });
+  assert.deepEqual(await send(message, '', Date.now() - 31 * day), { requests: [], remaining: [message] });
 });

@@ -40,7 +40,14 @@ function setUp({ mock }: TestContext) {
     },
   );
   const keep = (seq: number, body: Unsent['body'], name = 'SendMessage', overrides: Partial<Unsent> = {}): void => {
-    const entry = { id: `id${seq}`, person: 'ann', room: 'r', method: `MessageService/${name}`, body, written: 0 };
+    const entry = {
+      id: `id${seq}`,
+      person: 'ann',
+      room: 'r',
+      method: `MessageService/${name}`,
+      body,
+      written: Date.now(),
+    };
     void provisional.acknowledged({ ...entry, ...overrides }, { seq: String(seq), provisional: true });
   };
   const advance = async (ms = 500): Promise<void> => {
@@ -173,4 +180,11 @@ test('the number of kept changes is bounded', t => {
   const { store, keep } = setUp(t);
   for (let seq = 1; seq <= MAX_KEPT + 1; seq++) keep(seq, { text: 'a' });
   assert.equal(store.size, MAX_KEPT);
+});
+
+test('a lost message that is older than 30 days is left to the user', async t => {
+  const { sent, failed, keep, advance } = setUp(t);
+  keep(5, { text: 'a' }, 'SendMessage', { written: Date.now() - 31 * 86_400_000 });
+  await advance();
+  assert.deepEqual([sent, failed.map(({ refused }) => refused?.reason)], [[], ['TOO_OLD_TO_RETRY']]);
 });

@@ -5,28 +5,32 @@ import { useEffect, useState } from 'preact/hooks';
 import type { ListPinsResponseJson } from '../../gen/hansard/v1/message_pb.ts';
 import type { EventJson } from '../../shared/messages.ts';
 import { isWritable, showError } from '../room/actions.ts';
-import type { OpenRoom } from '../room/open-room.ts';
+import { messageOf, type OpenRoom } from '../room/open-room.ts';
 import { call, erased, isErased, request, roomOf } from '../session.ts';
 import { Icon } from '../ui/icon.tsx';
-import { Empty, Loading } from '../ui/states.tsx';
+import { Empty, Failed, Loading } from '../ui/states.tsx';
 import { t } from '../words.ts';
 import { Excerpt } from './excerpt.tsx';
 
 export function Pins({ open }: { open: OpenRoom }): VNode {
   const [pins, setPins] = useState<EventJson[]>();
+  const [fault, setFault] = useState('');
   const rows = open.rows.value;
   const changed = rows.findLast(({ event }) => event.kind === 'pinned' || event.kind === 'unpinned')?.seq;
-  useEffect(() => {
+  const read = (): void => {
+    setFault('');
     call<ListPinsResponseJson>('MessageService/ListPins', { room: open.id }).then(
       ({ events = [] }) => setPins(events),
-      showError,
+      (error: unknown) => setFault(messageOf(error)),
     );
-  }, [open, changed]);
+  };
+  useEffect(read, [open, changed]);
   useSignalEffect(() => {
     if (erased.value.length) setPins(now => now?.filter(({ seq }) => !isErased(open.id, seq)));
   });
   const room = roomOf(open.id).value;
   const mayPin = isWritable(open.id) && room?.role !== 'ROLE_GUEST';
+  if (fault) return <Failed text={fault} retry={read} />;
   if (!pins) return <Loading />;
   if (!pins.length) return <Empty title={t('no-pins')} text={t('no-pins-text')} />;
   return (

@@ -6,8 +6,7 @@ import { Composer } from '../room/composer.tsx';
 import { MessageList } from '../room/message-list.tsx';
 import { OpenRoom, openedRoom } from '../room/open-room.ts';
 import { hasLevel3 } from '../server.ts';
-import { Empty, Loading } from '../ui/states.tsx';
-import { t } from '../words.ts';
+import { Failed, Loading } from '../ui/states.tsx';
 import { writingExtras } from '../writing/lazy.ts';
 
 export function Thread({ room, seq }: { room: string; seq: number }): VNode {
@@ -24,10 +23,11 @@ export function Thread({ room, seq }: { room: string; seq: number }): VNode {
   return (
     <DropZone as="div" class="thread" place={open.writingPlace}>
       {extras && hasLevel3.value && <extras.FollowBar open={open} />}
+      {extras && <extras.HistoryUnavailable open={open} />}
       {state === 'ready' ? (
         <MessageList key={open.reloads.value} open={open} />
       ) : typeof state === 'object' ? (
-        <Empty title={t('cannot-show')} text={state.refused} />
+        <Failed text={state.refused} retry={() => open.reset()} />
       ) : (
         <Loading />
       )}

@@ -3,7 +3,9 @@ import { signal } from '@preact/signals';
 import { captionOf } from '../../model/files.ts';
 import { copiedReply } from '../../model/reply-copy.ts';
 import type { Entry } from '../../model/timeline.ts';
+import { HISTORY_UNAVAILABLE } from '../../session/fault.ts';
 import type { EventJson, Unsent } from '../../shared/messages.ts';
+import { TOO_OLD } from '../../shared/request-age.ts';
 import { dropUnsent } from '../../shared/store.ts';
 import { addToDraft, editKey, putDraft } from '../drafts.ts';
 import { attachAgain } from '../files/attached.ts';
@@ -68,8 +70,10 @@ export function showVersions(entry: Entry): void {
   panel.value = { kind: 'versions', seq: entry.seq };
 }
 
-export function tryAgain({ id, room, method, body, files }: Unsent): void {
-  void send(room, method, body, { replacesId: id, files });
+export function tryAgain({ id, room, method, body, files, refused }: Unsent): void {
+  // These refusals say nothing about earlier attempts, so only the same id prevents a duplicate.
+  const keepsId = refused?.reason === TOO_OLD.reason || refused?.reason === HISTORY_UNAVAILABLE;
+  void send(room, method, body, { replacesId: id, id: keepsId ? id : undefined, files });
 }
 
 /** Resends a message after the user has confirmed the policy's warning. */

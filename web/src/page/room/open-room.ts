@@ -1,15 +1,10 @@
 // A room or thread that is open in this page. It loads history in both directions, and receives live events once it has
 // reached the newest message.
 import { effect, type ReadonlySignal, signal } from '@preact/signals';
-import type {
-  ListHistoryRequestJson,
-  ListHistoryResponseJson,
-  ListThreadResponseJson,
-} from '../../gen/hansard/v1/message_pb.ts';
 import { firstNewIndex } from '../../model/new-line.ts';
 import { sentence } from '../../model/text.ts';
 import { type Entry, indexIn, Timeline } from '../../model/timeline.ts';
-import { type Fault, Refused } from '../../session/fault.ts';
+import { type Fault, isHistoryUnavailable, Refused } from '../../session/fault.ts';
 import type { EventJson, RoomUpdate } from '../../shared/messages.ts';
 import { readHistory, saveHistory } from '../../shared/store.ts';
 import { checkForNewRelease, isChunkLoadError } from '../release.ts';
@@ -20,14 +15,10 @@ import type { Anchor } from '../ui/anchored.ts';
 import { markMentionRead, markReadUpTo, markRepliesRead, markUnread, unreadAfter } from '../unread.ts';
 import { t, translateReason } from '../words.ts';
 import { canSeeMessages } from './in-view.ts';
+import { PAGE, readAround, readOlder, readPage } from './pages.ts';
 
-const PAGE = 100;
-/** The number of entries initially loaded before the read position. They fill most windows. */
-const CONTEXT = 60;
 /** How far back a thread's first unread reply is sought. */
 const MAX_UNREAD_REPLIES = 1000;
-/** The staleness accepted when scrolling back, so that a nearby node can respond. */
-const MAX_STALENESS = '5s';
 
 /** This many rows are cached for offline use, and shown if no response arrives within `CACHE_FALLBACK_MS`. */
 const CACHED_ROWS = 60;
@@ -73,6 +64,8 @@ export class OpenRoom implements Watcher {
   private skippedUnread = false;
   /** Incremented each time the history is reloaded. */
   readonly reloads = signal(0);
+  /** Set while archived history is unavailable. It repeats the read that failed. */
+  readonly retryArchive = signal<(() => unknown) | undefined>(undefined);
 
   constructor(
     readonly id: string,
@@ -183,19 +176,23 @@ export class OpenRoom implements Watcher {
     if (this.loading.peek() === 'loading' && !this.root)
       setTimeout(() => void this.showCached(generation), CACHE_FALLBACK_MS);
     try {
-      const [older, newer] = await Promise.all([
-        this.read({ beforeSeq: String(start + 1), pageSize: CONTEXT }),
-        start < head ? this.read({ afterSeq: String(start), pageSize: PAGE }) : undefined,
-      ]);
+      const [shown, older, newer] = await readAround(this, start, head);
       if (generation !== this.generation) return;
+      this.skippedUnread ||= shown !== start;
+      this.retryArchive.value = shown === start ? undefined : () => this.open(at, readUpTo);
       if (room && !at && !room.marked && start <= room.read && newer?.events?.some(({ imported }) => imported)) {
         const { seqBeforeUnread } = await import('../../model/first-unread.ts');
-        const seq = await seqBeforeUnread({ me: me.peek(), room, following: newer, read: part => this.read(part) });
+        const seq = await seqBeforeUnread({
+          me: me.peek(),
+          room,
+          following: newer,
+          read: part => readPage(this, part),
+        });
         if (generation !== this.generation) return;
         if (seq > start) return this.open(undefined, seq);
       }
       // The local office's copy of an unreachable room may lack the latest entries that this page has seen.
-      const end = older.asOf && !this.root ? Math.min(start, Number(older.headSeq)) : start;
+      const end = older.asOf && !this.root ? Math.min(shown, Number(older.headSeq)) : shown;
       this.timeline = new Timeline(me.peek(), end, this.root);
       this.timeline.addPage(older);
       if (newer) this.timeline.addPage(newer);
@@ -215,7 +212,7 @@ export class OpenRoom implements Watcher {
   private async findUnreadReplies(): Promise<void> {
     const { timeline } = this;
     if (!this.hasOldest && this.firstUnreadReply() === timeline.rows[0]?.seq)
-      timeline.addPage(await this.read({ beforeSeq: String(timeline.from), pageSize: MAX_UNREAD_REPLIES }));
+      timeline.addPage(await readPage(this, { beforeSeq: String(timeline.from), pageSize: MAX_UNREAD_REPLIES }));
     const first = this.firstUnreadReply();
     if (timeline === this.timeline) this.newAbove.value = first && first - 1;
   }
@@ -247,11 +244,7 @@ export class OpenRoom implements Watcher {
   older(): Promise<void> | undefined {
     if (this.hasOldest || this.loaded !== this.generation) return undefined;
     return this.more(async () => {
-      const part = { beforeSeq: String(this.timeline.from), pageSize: PAGE };
-      const near = this.root ? undefined : await this.read({ ...part, maxStaleness: MAX_STALENESS });
-      // Read again if the stale page is older than the loaded events, because it could show messages that have since
-      // been deleted.
-      const page = near && Number(near.headSeq) >= this.timeline.to ? near : await this.read(part);
+      const page = await readOlder(this, this.timeline);
       return () => this.timeline.addPage(page);
     });
   }
@@ -259,7 +252,7 @@ export class OpenRoom implements Watcher {
   newer(): Promise<void> | undefined {
     if (this.reached.peek() || this.loaded !== this.generation) return undefined;
     return this.more(async () => {
-      const page = await this.read({ afterSeq: String(this.timeline.to), pageSize: PAGE });
+      const page = await readPage(this, { afterSeq: String(this.timeline.to), pageSize: PAGE });
       return () => {
         const { to } = this.timeline;
         // Entries were lost in a failover or restore. The loss may extend back into the rows already shown, so reload
@@ -279,23 +272,17 @@ export class OpenRoom implements Watcher {
         if (generation !== this.generation) return;
         add();
         this.draw();
+        if (this.timeline.from <= (this.targetSeq || Infinity)) this.retryArchive.value = undefined;
       })
-      // The user was signed out or removed from the room, which the page reports elsewhere.
-      .catch(() => undefined)
+      .catch((error: unknown) => {
+        // Otherwise the user was signed out or removed from the room, which the page reports elsewhere.
+        if (generation === this.generation && isHistoryUnavailable(error))
+          this.retryArchive.value ??= () => this.more(read);
+      })
       .finally(() => {
         this.reading = undefined;
       });
     return this.reading;
-  }
-
-  private async read(part: ListHistoryRequestJson): Promise<ListHistoryResponseJson & { asOf?: string }> {
-    if (!this.root) return call('MessageService/ListHistory', { room: this.id, ...part });
-    const body = { room: this.id, rootSeq: String(this.root), ...part };
-    const page = await call<ListThreadResponseJson>('MessageService/ListThread', body);
-    // The thread has no messages between this page and the requested seq, so extend the page's range up to that seq.
-    return part.beforeSeq
-      ? { ...page, fromSeq: page.fromSeq || String(this.root), toSeq: String(Number(part.beforeSeq) - 1) }
-      : { ...page, fromSeq: String(Number(part.afterSeq) + 1) };
   }
 
   private reachNewest(): void {
@@ -348,14 +335,15 @@ export class OpenRoom implements Watcher {
     const first = this.find(this.root)?.event.sender;
     if (first) threadAuthors.set(this.writingPlace, first);
     // A thread's messages already arrive with their latest text.
-    if (!this.root) for (const seq of this.timeline.missingEdits()) void this.readEdit(seq);
+    if (!this.root)
+      for (const seq of this.timeline.missingEdits()) this.readEdit(seq).catch(() => this.edits.delete(seq));
   }
 
   private readonly edits = new Set<number>();
   private async readEdit(seq: number): Promise<void> {
     if (this.edits.has(seq)) return;
     this.edits.add(seq);
-    const { events = [] } = await this.read({ afterSeq: String(seq - 1), pageSize: 1 });
+    const { events = [] } = await readPage(this, { afterSeq: String(seq - 1), pageSize: 1 });
     for (const event of events) this.timeline.applyEdit(event);
     this.showRows();
   }

@@ -3,6 +3,7 @@ import type { VNode } from 'preact';
 import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks';
 import type { ListHistoryResponseJson } from '../../gen/hansard/v1/message_pb.ts';
 import { type Entry, Timeline } from '../../model/timeline.ts';
+import { isHistoryUnavailable } from '../../session/fault.ts';
 import { call, me } from '../session.ts';
 import { t } from '../words.ts';
 import { showError } from './actions.ts';
@@ -27,7 +28,7 @@ export function Past({ id }: { id: string }): VNode | null {
   };
   useEffect(() => {
     // The request fails for a user who was never a member.
-    readBefore(Number.MAX_SAFE_INTEGER).catch(() => undefined);
+    readBefore(Number.MAX_SAFE_INTEGER).catch((error: unknown) => isHistoryUnavailable(error) && showError(error));
   }, [id]);
   const isThere = Boolean(read?.rows.length);
   useLayoutEffect(() => end.current?.scrollIntoView({ block: 'end' }), [isThere]);

@@ -3,7 +3,7 @@ import { ArrowLeft, Building2, Files, Pin, Search, Star, UserPlus, Users } from 
 import { Fragment, type VNode } from 'preact';
 import { useEffect, useLayoutEffect, useMemo, useState } from 'preact/hooks';
 import { plainText } from '../../model/text.ts';
-import { isNotes, mayInvite, type Room } from '../../shared/messages.ts';
+import { isNotes, mayInvite } from '../../shared/messages.ts';
 import { CallButton, mayCall } from '../calls/lazy.ts';
 import { cameFrom } from '../came-from.ts';
 import { DropZone } from '../files/attach.tsx';
@@ -14,15 +14,15 @@ import { Absent, PersonSummary } from '../people.tsx';
 import { preferences, toggle as toggleList } from '../preferences.ts';
 import { revisits } from '../route.ts';
 import { canSearch, hasLevel2, hasLevel3 } from '../server.ts';
-import { link, personOf, request, roomOf, roomsKnown, typing, unsent } from '../session.ts';
+import { link, personOf, roomOf, roomsKnown, typing, unsent } from '../session.ts';
 import { Icon } from '../ui/icon.tsx';
 import { lazy } from '../ui/lazy.tsx';
 import { nameOf } from '../ui/name.ts';
-import { Empty, Loading } from '../ui/states.tsx';
+import { Empty, Failed, Loading } from '../ui/states.tsx';
 import { Line } from '../ui/text.tsx';
 import { t } from '../words.ts';
-import { RemoveDialog } from '../writing/lazy.ts';
-import { removing, showError } from './actions.ts';
+import { RemoveDialog, writingExtras } from '../writing/lazy.ts';
+import { removing } from './actions.ts';
 import { Announcer } from './announcer.tsx';
 import { Composer } from './composer.tsx';
 import { MessageList } from './message-list.tsx';
@@ -68,6 +68,7 @@ function Conversation({ open }: { open: OpenRoom }): VNode {
   const { id } = open;
   const isDrawn = useDrawn();
   const state = open.state.value;
+  const extras = writingExtras.value;
   const room = roomOf(id).value;
   return (
     <>
@@ -76,6 +77,7 @@ function Conversation({ open }: { open: OpenRoom }): VNode {
           <Icon of={Building2} size={16} /> {t('outside')}
         </p>
       )}
+      {extras && <extras.HistoryUnavailable open={open} />}
       {state === 'ready' || state === 'kept' ? (
         isDrawn ? (
           <MessageList key={open.reloads.value} open={open} />
@@ -85,13 +87,13 @@ function Conversation({ open }: { open: OpenRoom }): VNode {
       ) : state === 'loading' ? (
         <RoomLoading id={id} />
       ) : (
-        <Empty title={t('cannot-show')} text={state.refused} />
+        <Failed text={state.refused} retry={() => open.reset()} />
       )}
       <SoleMemberHint id={id} />
       {room && Boolean(room.asOf || room.origin) && <ReachabilityBanner room={room} />}
       <footer class="room-foot">
         <Typing id={id} />
-        {room?.archived ? <Archived room={room} /> : <Composer open={open} />}
+        {room?.archived ? extras && <extras.Archived room={room} /> : <Composer open={open} />}
       </footer>
       <Announcer open={open} />
     </>
@@ -213,24 +215,6 @@ const isOpen = (kind: string): boolean => panel.value?.kind.replace('webhooks', 
 
 function toggle(kind: 'details' | 'files' | 'pins'): void {
   panel.value = isOpen(kind) ? undefined : { kind };
-}
-
-function Archived({ room }: { room: Room }): VNode {
-  const isOwner = room.role === 'ROLE_OWNER';
-  const unarchive = (): void =>
-    void request('RoomService/ArchiveRoom', { room: room.id, unarchive: true }).catch(showError);
-  return (
-    <p class="closed-note">
-      {t('archived-note')}{' '}
-      {isOwner ? (
-        <button type="button" class="link" onClick={unarchive}>
-          {t('unarchive-room')}
-        </button>
-      ) : (
-        t('archived-ask')
-      )}
-    </p>
-  );
 }
 
 /** Prompts the only member of a room to invite others. */

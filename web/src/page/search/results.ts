@@ -2,7 +2,7 @@
 import { effect, signal } from '@preact/signals';
 import type { SearchHitJson, SearchMessagesResponseJson } from '../../gen/hansard/v1/search_pb.ts';
 import { isBlank, type Query, requestOf, searchUrl, withPrefixTerms } from '../../model/search.ts';
-import { isRetryable, Refused } from '../../session/fault.ts';
+import { isHistoryUnavailable, isRetryable, Refused } from '../../session/fault.ts';
 import { messageOf } from '../room/open-room.ts';
 import { route } from '../route.ts';
 import { callOnce, erased, isErased } from '../session.ts';
@@ -29,6 +29,8 @@ export interface SearchResults {
   until: number;
   /** Some rooms were unreachable, so hits may be missing. */
   incomplete?: boolean;
+  /** In the state `silent`: only the hits in archived history are unavailable. */
+  needsArchive?: boolean;
   /** When the results arrived, in milliseconds. */
   time: number;
 }
@@ -90,7 +92,7 @@ async function read(query: Query, current: SearchResults, from = ''): Promise<vo
   } catch (error) {
     if (!isCurrent()) return;
     if (error instanceof Refused && isRetryable(error.fault)) {
-      searchResults.value = { ...current, state: 'silent' };
+      searchResults.value = { ...current, state: 'silent', needsArchive: isHistoryUnavailable(error) };
       retryTimer = setTimeout(() => {
         // Retries end when the user leaves the search page. Returning to it starts a new search.
         if (route()[0] !== 'search') searchResults.value = EMPTY;

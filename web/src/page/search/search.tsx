@@ -4,12 +4,13 @@ import type { VNode } from 'preact';
 import { useEffect, useRef, useState } from 'preact/hooks';
 import { partialFilter, type Query, readQuery, searchUrl } from '../../model/search.ts';
 import { dayAndTimeOf } from '../../model/time.ts';
+import { HISTORY_UNAVAILABLE } from '../../session/fault.ts';
 import { clusterNow } from '../../shared/clock.ts';
 import { navigate, queryParams } from '../route.ts';
 import { hasLevel3 } from '../server.ts';
 import { Icon } from '../ui/icon.tsx';
 import { Empty, Loading } from '../ui/states.tsx';
-import { t } from '../words.ts';
+import { t, translateReason } from '../words.ts';
 import { Filters } from './filters.tsx';
 import { Hits } from './hits.tsx';
 import { loadMoreResults, runSearch, type SearchResults, searchResults } from './results.ts';
@@ -117,7 +118,9 @@ function Content({ query, found, toField }: { query: Query; found: SearchResults
   const { state, hits, next, address } = found;
   if (state === 'blank') return <Help />;
   if (typeof state === 'object') return <Empty title={t('cannot-search')} text={state.refused} />;
-  if (!hits.length && state === 'silent') return <Empty title={t('search-silent')} text={t('search-silent-text')} />;
+  const cause = found.needsArchive ? `${translateReason(HISTORY_UNAVAILABLE)} ` : '';
+  const retrying = cause + t('search-silent-text');
+  if (!hits.length && state === 'silent') return <Empty title={t('search-silent')} text={retrying} />;
   if (!hits.length && state === 'looking') return <Loading />;
   return (
     <>
@@ -138,7 +141,7 @@ function Content({ query, found, toField }: { query: Query; found: SearchResults
           </button>
         )}
         <p class="quiet" role="status">
-          {state === 'silent' ? t('search-silent-text') : <SearchedUntil found={found} />}
+          {state === 'silent' ? retrying : <SearchedUntil found={found} />}
         </p>
       </footer>
     </>

@@ -18,7 +18,7 @@ import { withEmoji } from '../ui/custom-emoji.tsx';
 import { Icon } from '../ui/icon.tsx';
 import { focusNext } from '../ui/keys.ts';
 import { Page } from '../ui/page.tsx';
-import { Empty, Loading } from '../ui/states.tsx';
+import { Empty, Failed, Loading } from '../ui/states.tsx';
 import { showToast } from '../ui/toast.tsx';
 import { loadTranslations, t } from '../words.ts';
 import { ImportMark } from '../writing/lazy.ts';
@@ -66,11 +66,7 @@ export function Threads(): VNode {
       </div>
       {isIncomplete && <p class="quiet">{t('followed-incomplete')}</p>}
       {fault ? (
-        <Empty title={t('cannot-show')} text={fault}>
-          <button type="button" class="button" onClick={reloadThreads}>
-            {t('try-again')}
-          </button>
-        </Empty>
+        <Failed text={fault} retry={reloadThreads} />
       ) : !threads ? (
         <Loading />
       ) : threads.length || hasMore ? (

@@ -33,3 +33,14 @@ export function Empty({ title, text, action, children }: EmptyProps): VNode {
     </div>
   );
 }
+
+/** Explains why content could not be loaded, and offers to load it again. */
+export function Failed({ text, retry }: { text: string; retry: () => void }): VNode {
+  return (
+    <Empty title={t('cannot-show')} text={text}>
+      <button type="button" class="button" onClick={retry}>
+        {t('try-again')}
+      </button>
+    </Empty>
+  );
+}

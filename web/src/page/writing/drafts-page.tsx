@@ -11,7 +11,7 @@ import { isWritable } from '../room/actions.ts';
 import { mentionedIn } from '../room/members.ts';
 import { textOf } from '../room/open-room.ts';
 import { RoomIcon } from '../room/title.tsx';
-import { ActionLink, UnsentRow } from '../room/unsent.tsx';
+import { UnsentRow } from '../room/unsent.tsx';
 import { navigate } from '../route.ts';
 import { roomOf, unsent } from '../session.ts';
 import { Icon } from '../ui/icon.tsx';
@@ -22,6 +22,7 @@ import { t } from '../words.ts';
 import { DialogForm, ListState, showDialog } from './dialogs.tsx';
 import { ChangeScheduled } from './later.tsx';
 import { pathOf, placeOf, roomNameOf } from './places.ts';
+import { ActionLink } from './refusal-note.tsx';
 import {
   cancelScheduled,
   confirmScheduled,

@@ -1,6 +1,8 @@
 // Loading helpers for the writing tools: complete lists, and data that a room's events keep current.
+
 import { useEffect, useState } from 'preact/hooks';
 import type { ListThreadResponseJson } from '../../gen/hansard/v1/message_pb.ts';
+import { isHistoryUnavailable } from '../../session/fault.ts';
 import type { EventJson } from '../../shared/messages.ts';
 import { messageOf } from '../room/open-room.ts';
 import { call, roomOf, unwatch, type Watcher, watch } from '../session.ts';
@@ -87,12 +89,15 @@ export function useMessageData<Result>(
   return result;
 }
 
-/** Returns a message's current version: undefined while loading, and null if it is gone or the user may not see it. */
+/**
+ * Returns a message's current version: undefined while it is loading or in an unavailable archive, and null if it is
+ * gone or the user may not see it.
+ */
 export function useMessage(room: string, seq: string): EventJson | null | undefined {
   return useMessageData(room, seq, ['edit', 'redaction'], () =>
     call<ListThreadResponseJson>('MessageService/ListThread', { room, rootSeq: seq, pageSize: 1 }).then(
       ({ events = [] }) => events.find(event => event.seq === seq && event.text) ?? null,
-      () => null,
+      (error: unknown) => (isHistoryUnavailable(error) ? undefined : null),
     ),
   );
 }

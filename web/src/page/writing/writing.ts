@@ -30,9 +30,11 @@ export { notifyIfWanted } from './notify-message.ts';
 export { pasteFormatted } from './paste.ts';
 export { withQuoteSource } from './quote-source.tsx';
 export { ReactorsTip, showReactors } from './reactors.tsx';
+export { RefusalNote } from './refusal-note.tsx';
 export { FollowRequests, requestAt } from './requests.ts';
 export { review } from './review.tsx';
 export { RoomFiles } from './room-files.tsx';
+export { Archived, HistoryUnavailable } from './room-notes.tsx';
 export { roomSuggestions } from './room-suggestions.tsx';
 export { AlsoInRoom, AlsoToRoom, InReplyTo, NewReplies, NewReplyCount, ThreadLink } from './threads.tsx';
 

@@ -365,3 +365,6 @@ more-unread = { $own ->
         [0] Noch { $rooms } ungelesen
        *[other] Noch { $rooms } ungelesen, { $own } für Sie
     }
+
+archived-note = Dieser Raum ist archiviert. Sie können ihn weiterhin lesen und durchsuchen.
+refused-too-old-to-retry = Dies ist über 30 Tage alt und wurde eventuell schon gesendet. Prüfen Sie das, bevor Sie es erneut versuchen.

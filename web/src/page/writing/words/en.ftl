@@ -347,3 +347,6 @@ more-unread = { $own ->
         [0] { $rooms } more unread
        *[other] { $rooms } more unread, { $own } for you
     }
+
+archived-note = This room is archived. You can still read and search it.
+refused-too-old-to-retry = This is over 30 days old, and may have been sent already. Check before you try again.

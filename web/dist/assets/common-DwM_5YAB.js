@@ -1,1 +1,0 @@
-import{Pn as e}from"./common-DLHbl6CX.js";var t=t=>e(t).replace(/(^|[ -])\p{Ll}/gu,e=>e.toUpperCase());export{t};

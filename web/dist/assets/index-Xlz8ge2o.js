@@ -1,1 +1,0 @@
-import{Ai as e,Ct as t,Di as n,L as r,Oi as i,Pr as a,_i as o,_r as s,io as c,n as l,t as u,vi as d,vo as f}from"./common-DLHbl6CX.js";var p=t.peek().language,m=n(p?[p]:navigator.languages);await e(m),a(sessionStorage.getItem(`hansard.token`)??void 0),addEventListener(`click`,d),c(),u(),r(),f(s(l,{}),document.body),navigator.serviceWorker?.register(o(i())).catch(()=>void 0);
