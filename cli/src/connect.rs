@@ -43,7 +43,8 @@ pub(crate) struct ConnectArgs {
 #[derive(Debug, Clone, Args)]
 pub(crate) struct RetryArgs {
     /// Retry a command whose outcome was unknown, using the request id that it printed. The command takes effect at
-    /// most once, and prints the result. Read-only commands do not need it.
+    /// most once, and prints the result. Read-only commands do not need it. If the cluster archives history, retry
+    /// within 90 days.
     #[arg(long, value_name = "ID", global = true, help_heading = CONNECTION)]
     pub(crate) request_id: Option<RequestId>,
 }
