@@ -4,7 +4,7 @@
 use std::{
     collections::BTreeMap,
     sync::{Mutex, MutexGuard},
-    time::Duration,
+    time::{Duration, SystemTime},
 };
 
 use futures_util::{StreamExt, stream};
@@ -23,6 +23,8 @@ const ROOMS_AT_ONCE: usize = 8;
 const PAUSE: (Duration, Duration) = (Duration::from_millis(500), Duration::from_secs(8));
 /// The number of settlements buffered for a slow receiver before the oldest are dropped.
 const SETTLEMENTS: usize = 1_024;
+/// The age up to which a change is resent. A cluster that archives history forgets request ids after 90 days.
+const MAX_RESEND_AGE: Duration = Duration::from_secs(30 * 86_400);
 
 /// The outcome of a change whose ack was provisional.
 #[derive(Clone, Debug)]
@@ -56,6 +58,9 @@ pub enum Settled {
     /// A failover lost both a bot's reply and the message that it answers. The reply is not resent, because the bot
     /// handles the message again if its sender resends it.
     MessageLost,
+    /// A failover lost the change, which is over 30 days old. An earlier resend may have succeeded, so check the room's
+    /// history before you send it again.
+    TooOld,
 }
 
 /// A client's unsettled changes.
@@ -83,6 +88,8 @@ struct Room {
     moved: BTreeMap<u64, u64>,
     /// For each of a bot's replies in `changes`, the seq of the message that it answers.
     answers: BTreeMap<u64, u64>,
+    /// When the room got its first change. Unlike a monotonic clock, this one includes the time of a suspension.
+    since: Option<SystemTime>,
 }
 
 impl Provisional {
@@ -115,7 +122,9 @@ impl Provisional {
             self.report(room, seq, &change, Settled::NotKept);
         } else {
             state.bytes += change.bytes();
-            let repeated = state.rooms.entry(room.to_owned()).or_default().changes.insert(seq, change);
+            let kept = state.rooms.entry(room.to_owned()).or_default();
+            kept.since.get_or_insert_with(SystemTime::now);
+            let repeated = kept.changes.insert(seq, change);
             state.bytes -= repeated.map_or(0, |change| change.bytes());
             self.is_empty.send_replace(false);
         }
@@ -247,6 +256,10 @@ impl Client {
     async fn resend(&self, room: &str, seq: u64) -> Option<Settled> {
         let provisional = &self.core().provisional;
         let change = provisional.to_resend(room, seq)?;
+        let since = provisional.lock().rooms.get(room)?.since?;
+        if since.elapsed().is_ok_and(|age| age > MAX_RESEND_AGE) {
+            return Some(Settled::TooOld);
+        }
         let has_message = match provisional.answered_message(room, seq) {
             Some(message_seq) => self.has_event(room, message_seq).await,
             None => Ok(true),
@@ -325,6 +338,17 @@ mod tests {
         assert_eq!(fake.events("room").len(), 1);
         assert!(matches!(client.resend("room", 10).await, Some(Settled::Resent(_))));
         assert_eq!(fake.events("room").len(), 2);
+    }
+
+    #[tokio::test]
+    async fn lost_change_is_not_resent_after_30_days() {
+        let (fake, url) = Fake::start().await;
+        let client = Client::connect(Config::new([url], "token")).await.unwrap();
+        let kept = &client.core().provisional;
+        kept.keep("room", 5, Change::Send(SendMessageRequest { room: "room".into(), ..Default::default() }));
+        kept.lock().rooms.get_mut("room").unwrap().since = Some(SystemTime::now() - MAX_RESEND_AGE * 2);
+        assert!(matches!(client.resend("room", 5).await, Some(Settled::TooOld)));
+        assert_eq!(fake.events("room").len(), 0);
     }
 
     #[test]

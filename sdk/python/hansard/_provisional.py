@@ -6,6 +6,7 @@ A failover never reuses a seq, so a room and a seq identify a change.
 
 import asyncio
 import logging
+import time
 from collections.abc import Callable
 from dataclasses import dataclass, field
 
@@ -28,6 +29,8 @@ PAGE_SIZE = 1_000
 ROOMS_AT_ONCE = 8
 FIRST_PAUSE_S = 0.5
 MAX_PAUSE_S = 8.0
+# The age up to which a change is resent. A cluster that archives history forgets request ids after 90 days.
+MAX_RESEND_AGE_S = 30 * 86_400
 # After these refusals, a deletion or removal has nothing left to do.
 NOTHING_TO_REPEAT = frozenset({"PERSON_NOT_MEMBER", "ROOM_UNKNOWN", "TARGET_REDACTED", "TARGET_UNKNOWN"})
 
@@ -48,6 +51,7 @@ class Change:
     size: int
     # For a bot's reply, the seq of the message that it answers.
     answers: int = 0
+    kept_at: float = field(default_factory=time.time)
 
 
 @dataclass
@@ -159,6 +163,10 @@ class ResendingCaller(Caller):
         if not (change := self._find(room, seq)):
             return
         request, moved = change.request, self._rooms[room].moved
+        if time.time() - change.kept_at > MAX_RESEND_AGE_S:
+            message = "the change is over 30 days old: check the room's history before you send it again"
+            self._report(UnknownOutcomeError(message, request_id=request.request_id))
+            return
         if isinstance(request, v1.SendMessageRequest):
             request.thread_seq = moved.get(request.thread_seq, request.thread_seq)
         elif not isinstance(request, v1.RemoveMemberRequest):

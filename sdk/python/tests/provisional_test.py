@@ -1,4 +1,5 @@
 import asyncio
+import time
 from unittest import mock
 
 from google.rpc import code_pb2
@@ -61,6 +62,16 @@ class ProvisionalTest(RouterTest):
         self.assertFalse(settled.done())
         await check(peer, {902: FINAL})
         await settled
+
+    async def test_lost_change_is_reported_instead_of_resent_after_30_days(self) -> None:
+        lost: list[hansard.HansardError] = []
+        client, peer = await self.connect(hansard.Client(self.url, "token", on_lost=lost.append))
+        sent = await send(client, peer, 5)
+        with mock.patch("time.time", return_value=time.time() + 31 * 86_400):
+            await check(peer, {5: LOST})
+            await client.settled()
+        reported = [(type(error), error.request_id) for error in lost]
+        self.assertEqual(reported, [(hansard.UnknownOutcomeError, sent.request_id)])
 
     async def test_deleted_text_is_not_resent_and_only_a_real_loss_is_reported(self) -> None:
         lost: list[hansard.HansardError] = []

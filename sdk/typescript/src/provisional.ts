@@ -29,6 +29,8 @@ const PAGE_SIZE = 1000;
 const ROOMS_AT_ONCE = 8;
 const FIRST_PAUSE_MS = 500;
 const MAX_PAUSE_MS = 8000;
+/** The age up to which a change is resent. A cluster that archives history forgets request ids after 90 days. */
+const MAX_RESEND_AGE_MS = 30 * 86_400_000;
 /** After these refusals, a deletion or removal has nothing left to do. */
 const NOTHING_TO_REPEAT = /^(PERSON_NOT_MEMBER|ROOM_UNKNOWN|TARGET_REDACTED|TARGET_UNKNOWN)$/;
 
@@ -47,6 +49,7 @@ interface Change {
   method: (typeof KEPT_METHODS)[number];
   request: Request;
   bytes: number;
+  keptAt: number;
   /** For a bot's reply, the seq of the message that it answers. */
   answers?: bigint;
 }
@@ -90,7 +93,7 @@ export class Provisional {
       const message = 'the memory for provisional changes is full: repeat the request after `settled` resolves';
       void this.#report(new HansardError('unknown', message, { requestId: request.requestId }));
     } else {
-      this.#keep(commit, { method, request, bytes });
+      this.#keep(commit, { method, request, bytes, keptAt: Date.now() });
     }
   }
 
@@ -181,6 +184,10 @@ export class Provisional {
     const change = kept?.changes.get(seq);
     if (!kept || !change) return;
     const { method, request, answers } = change;
+    if (Date.now() - change.keptAt > MAX_RESEND_AGE_MS) {
+      const message = "the change is over 30 days old: check the room's history before you send it again";
+      return void this.#report(new HansardError('unknown', message, { requestId: request.requestId }));
+    }
     if ('threadSeq' in request) request.threadSeq = kept.moved.get(request.threadSeq) ?? request.threadSeq;
     if ('targetSeq' in request) request.targetSeq = kept.moved.get(request.targetSeq) ?? request.targetSeq;
     try {

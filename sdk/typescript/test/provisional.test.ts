@@ -50,6 +50,18 @@ test('lost changes are resent in order, with their ids and the new seqs of their
   await settled;
 });
 
+test('a lost change is reported instead of resent after 30 days', async t => {
+  const lost: HansardError[] = [];
+  const { client, peer } = await session(t, { onLost: error => lost.push(error) });
+  const { requestId } = await send(client, peer, 5n);
+  const later = Date.now() + 31 * 86_400_000;
+  t.mock.method(Date, 'now', () => later);
+  await check(peer, [5n], [LOST]);
+  await client.settled();
+  const reported = lost.map(error => [error.kind, error.requestId]);
+  assert.deepEqual(reported, [['unknown', requestId]]);
+});
+
 test('a deleted text is not resent, and only a real loss is reported', async t => {
   const lost: HansardError[] = [];
   const { client, peer } = await session(t, { onLost: error => lost.push(error) });
