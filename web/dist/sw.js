@@ -1,5 +1,5 @@
-const CACHE = 'hansard-' + "1d056577bb1e";
-const FILES = ["/","/icon.svg","/assets/common-BGlqVaUg.js","/assets/common-CB_LYEZP.js","/assets/files-CXy8Hv4c.js","/assets/index-b6GteWVY.js","/assets/opening-D7OT7oJt.css","/assets/worker-C_McBOnG.js"];
+const CACHE = 'hansard-' + "e4a892ed4353";
+const FILES = ["/","/icon.svg","/assets/common-CwfZkaSh.js","/assets/common-jfuENMEx.js","/assets/files-BNQRuMU7.js","/assets/index-BYNhwRzx.js","/assets/opening-D7OT7oJt.css","/assets/worker-C_McBOnG.js"];
 const WORDS = {"de":["/assets/words-de-DEAG4Hha.js"],"en":["/assets/words-en-DU397rC8.js"]};
 const PRECACHED = [...FILES, ...(WORDS[location.search.slice(1)] ?? Object.values(WORDS).flat())];
 const TIMEOUT_MS = 4000;

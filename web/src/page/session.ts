@@ -39,7 +39,11 @@ const outbox = signal<Unsent[]>([]);
 /** Changes that the worker's outbox has not accepted yet. */
 const storing = signal<Unsent[]>([]);
 /** The user's changes that are not committed yet. */
-export const unsent = computed(() => [...outbox.value, ...storing.value]);
+export const unsent = computed(() => [
+  // A retry may have the id of the entry that it replaces.
+  ...outbox.value.filter(old => storing.value.every(({ id }) => id !== old.id)),
+  ...storing.value,
+]);
 /** The user's acknowledged changes that have no off-site copy yet. */
 export const provisional = signal<ProvisionalMark[]>([]);
 

@@ -1,7 +1,7 @@
 // Runs a cluster of three nodes and two routers with `hansard dev`, and makes API calls as test users.
 import { type ChildProcess, execFile, execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { existsSync, mkdtempSync, readFileSync, renameSync, rmSync, watch } from 'node:fs';
+import { cpSync, existsSync, mkdtempSync, readFileSync, renameSync, rmSync, watch } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { setTimeout as wait } from 'node:timers/promises';
@@ -101,7 +101,9 @@ export class Cluster {
   setHistoryAvailable(isAvailable: boolean): void {
     for (const store of ['history', 'history-mirror']) {
       const [here, away] = [join(this.data, store, 'history'), join(this.data, `${store}-away`)];
-      renameSync(isAvailable ? away : here, isAvailable ? here : away);
+      // The worker may have written new objects in the meantime.
+      if (isAvailable) cpSync(away, here, { recursive: true });
+      else renameSync(here, away);
     }
   }
 

@@ -62,6 +62,10 @@ export function runSearch(query: Query): void {
   else void read(query, { ...searchResults.peek(), address, text, state: 'looking' });
 }
 
+export function repeatSearch(query: Query): void {
+  void read(query, { ...searchResults.peek(), state: 'looking' });
+}
+
 export function loadMoreResults(query: Query): void {
   const current = searchResults.peek();
   if (current.next && current.state === 'found') void read(query, { ...current, state: 'looking' }, current.next);

@@ -13,7 +13,7 @@ import { Empty, Loading } from '../ui/states.tsx';
 import { t, translateReason } from '../words.ts';
 import { Filters } from './filters.tsx';
 import { Hits } from './hits.tsx';
-import { loadMoreResults, runSearch, type SearchResults, searchResults } from './results.ts';
+import { loadMoreResults, repeatSearch, runSearch, type SearchResults, searchResults } from './results.ts';
 import { useSuggestions } from './suggest.tsx';
 
 const DEBOUNCE_MS = 200;
@@ -126,13 +126,16 @@ function Content({ query, found, toField }: { query: Query; found: SearchResults
     <>
       {found.incomplete && (
         <p class="search-incomplete" role="status">
-          {t('search-incomplete')}
+          {t('search-incomplete')}{' '}
+          <button type="button" class="link" onClick={() => repeatSearch(query)}>
+            {t('try-again')}
+          </button>
         </p>
       )}
       {hits.length ? (
         <Hits hits={hits} address={address} toField={toField} />
       ) : (
-        <Empty title={t('nothing-found')} text={t('nothing-found-text')} />
+        !found.incomplete && <Empty title={t('nothing-found')} text={t('nothing-found-text')} />
       )}
       <footer>
         {next && (

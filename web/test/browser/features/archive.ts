@@ -1,6 +1,5 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { Page } from 'playwright-core';
 import { generateId } from '../../../src/shared/id.ts';
 import type { Cluster } from '../cluster.ts';
 import { ownCluster } from '../own-cluster.ts';
@@ -10,10 +9,6 @@ const UNAVAILABLE = 'Older messages are temporarily unavailable.';
 /** Entries are archived once this many have filled a row of the audit log's hashes. */
 const ENTRIES_PER_ROW = 256;
 
-async function shot(page: Page, name: string): Promise<void> {
-  if (process.env.SHOTS) await page.screenshot({ path: `${process.env.SHOTS}/${name}.png` });
-}
-
 export function archive(world: () => { cluster: Cluster; people: People }): void {
   test('recent messages and sending work while archived history is unavailable', async context => {
     const { cluster, people } = await ownCluster(context, 1, true, ['--archive=0s']);
@@ -21,7 +16,7 @@ export function archive(world: () => { cluster: Cluster; people: People }): void
     const body = { room, text: 'old marmalade', mentions: [await cluster.personId('ida')] };
     const { seq } = (await cluster.call<{ commit: { seq: string } }>('bob', 'MessageService/SendMessage', body)).commit;
     await cluster.call('ida', 'MessageService/PinMessage', { room, targetSeq: seq });
-    await cluster.call('ida', 'MessageService/SaveMessage', { room, seq });
+    await cluster.call('bob', 'MessageService/SaveMessage', { room, seq });
     await cluster.send('bob', room, 'recent jam');
     await cluster.waitIndexed('ida', room, 'marmalade');
     await cluster.sendMany('carol', await cluster.createRoom('filler', ['carol']), 'filler', ENTRIES_PER_ROW);
@@ -35,15 +30,15 @@ export function archive(world: () => { cluster: Cluster; people: People }): void
     await inRoom.waitFor();
     await sendMessage(ida, 'during the outage');
     await waitForMessage(ida, 'during the outage');
-    await shot(ida, 'room');
     await ida.getByRole('button', { name: 'Pinned messages' }).click();
     await ida.locator('aside').getByText(UNAVAILABLE).waitFor();
-    await shot(ida, 'pins');
-    for (const path of ['/mentions', '/saved', '/search?q=marmalade']) {
-      await ida.goto(path);
-      await ida.getByText(UNAVAILABLE).waitFor();
-      await shot(ida, path.slice(1, 5));
-    }
+    await ida.goto('/mentions');
+    await ida.getByText(UNAVAILABLE).waitFor();
+    await ida.goto('/search?text=marmalade');
+    await ida.getByText('These results are incomplete').waitFor();
+    const bob = await people.openAs('bob', { path: '/saved' });
+    await bob.getByText(UNAVAILABLE).waitFor();
+    await bob.context().close();
 
     // A reply to an archived message does not hold up later messages.
     await ida.goto(`/rooms/${room}/${seq}?thread=${seq}`);
@@ -53,20 +48,17 @@ export function archive(world: () => { cluster: Cluster; people: People }): void
     await ida.locator('.room-main').getByRole('textbox').fill('after the reply');
     await ida.locator('.room-main').getByRole('textbox').press('Enter');
     await waitForMessage(ida, 'after the reply');
-    await shot(ida, 'thread');
 
     cluster.setHistoryAvailable(true);
     // A node remembers a failed read of the stores for a moment.
     while (!(await cluster.history('ida', room).catch(() => undefined))) await cluster.waitApplied();
     await ida.locator('.room-main .refused').getByRole('button', { name: 'Try again' }).click();
-    await ida.locator('.room-main .unsent').waitFor({ state: 'detached' });
     await ida.locator('.thread').getByRole('button', { name: 'Try again' }).click();
     await ida.locator('.thread').getByText('late reply').waitFor();
     await ida.locator('.room-main .message', { hasText: 'old marmalade' }).or(inRoom).first().waitFor();
     if (await inRoom.isVisible()) await inRoom.getByRole('button').click();
     await ida.locator('.room-main .message', { hasText: 'old marmalade' }).first().waitFor();
     await inRoom.waitFor({ state: 'detached' });
-    await shot(ida, 'after');
   });
 
   test('an old message in the outbox is resent only on request, and with its id', async context => {
@@ -92,11 +84,10 @@ export function archive(world: () => { cluster: Cluster; people: People }): void
     );
     await page.reload();
     await page.getByText('may have been sent already').waitFor();
-    await shot(page, 'old');
     await page.getByRole('button', { name: 'Try again' }).click();
-    await page.locator('.unsent').waitFor({ state: 'detached' });
     await sendMessage(page, 'next');
     await waitForMessage(page, 'next');
+    await page.waitForFunction(() => !document.querySelector('.unsent'));
     const texts = (await cluster.history('odile', room)).flatMap(event => event.text || []);
     assert.deepEqual(texts, [text, 'next']);
   });

@@ -271,7 +271,7 @@ quiet-urgent-text = Gilt auch beim Status „Beschäftigt“. Personen, die Ihne
 quiet-hours = Ruhezeiten
 
 ## Isolation und Failover
-search-incomplete = Diese Ergebnisse sind unvollständig, weil einige Räume gerade nicht erreichbar sind.
+search-incomplete = Diese Ergebnisse sind unvollständig, weil einige Räume oder ältere Nachrichten gerade nicht verfügbar sind.
 
 ## Räume, Suche und Kontodetails
 open-archive = Dieser Raum ist archiviert. Sie können ihm beitreten, um seinen importierten Verlauf zu lesen und zu durchsuchen.

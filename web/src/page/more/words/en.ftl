@@ -270,7 +270,7 @@ quiet-urgent-text = Also applies when your status is Busy. People who message yo
 quiet-hours = Quiet hours
 
 ## Isolation and failover
-search-incomplete = These results are incomplete, because some rooms cannot be reached right now.
+search-incomplete = These results are incomplete, because some rooms or older messages are unavailable right now.
 
 ## Rooms, search and account details
 open-archive = This room is archived. You can join it to read and search its imported history.

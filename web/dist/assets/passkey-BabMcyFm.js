@@ -1,0 +1,1 @@
+export{n as signInByPasskey}from"./common-BCSpJ6Fn.js";

@@ -1,1 +1,0 @@
-export{t as RoomAccessDialog}from"./common-ImN2mc82.js";
