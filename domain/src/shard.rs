@@ -195,7 +195,7 @@ impl Shard {
             stage.begin_batch(part.number, part.commands);
             for (command, at) in part.commands.iter().zip(part.first..) {
                 stage.begin(at, command);
-                if archived.is_empty() || !archived.contains_key(&outcomes.len()) {
+                if archived.is_empty() || !is_skipped(archived, part, (at - part.first) as usize, outcomes.len()) {
                     if let Ok(outcome) = apply_one(&mut stage, command) {
                         outcomes.push(outcome);
                         continue;
@@ -235,6 +235,17 @@ impl Shard {
         let applied = erase();
         guard.release(applied)
     }
+}
+
+/// Whether a command needs a page. Imported items keep their order, so one also needs the page that the item before it
+/// in its batch needs. The command is at `offset` in its part, and at `position` among all commands.
+#[cold]
+fn is_skipped(archived: &mut BTreeMap<usize, PageId>, part: &Part<'_>, offset: usize, position: usize) -> bool {
+    let follows_import = offset > 0 && part.commands[offset - 1..=offset].iter().all(|it| it.action.is_import());
+    if follows_import && let Some(page) = archived.get(&(position - 1)).copied() {
+        archived.insert(position, page);
+    }
+    archived.contains_key(&position)
 }
 
 fn apply_one(stage: &mut Stage<'_>, command: &Command) -> Result<Outcome, ReadFailed> {

@@ -6,7 +6,7 @@ use hansard_domain::meta::compliance::policy::Segments;
 use hansard_domain::{Action, Content, Outcome, PersonId, Refusal, RequestId, Review, RoomId, read};
 use hansard_policy::decide_import;
 use hansard_storage::{ShardRows, StoreError};
-use tokio::sync::OwnedSemaphorePermit;
+use tokio::{sync::OwnedSemaphorePermit, time::Instant};
 
 use crate::shard::error::{ProposeError, ReadError, unreadable};
 use crate::shard::handle::ShardHandle;
@@ -14,6 +14,7 @@ use crate::shard::policy::imports::ImportPolicy;
 use crate::shard::policy::room_policy::PolicyEpoch;
 use crate::shard::propose::batch::{Item, Permitted, permitted};
 use crate::shard::propose::proposer::OVERLOADED;
+use crate::shard::replica::readers::MAX_WAIT;
 use crate::shard::request::ProposeRequest;
 
 /// An import that `meta` has just authorised for the caller.
@@ -75,12 +76,28 @@ impl ShardHandle {
                 entry.push(next);
             }
             self.ready()?;
-            outcomes.extend(self.proposals.propose_together(entry, self.timeout()).await?);
+            outcomes.extend(self.propose_recalling(entry).await?);
             if outcomes.contains(&Outcome::Refused(Refusal::PolicyChanged)) {
                 return Err(ProposeError::Unknown { reason: "the policy changed" });
             }
         }
         Ok(outcomes)
+    }
+
+    /// Proposes one entry. If a command needs an archived page, apply skips it and all later ones. They are proposed
+    /// again once the page is recalled.
+    async fn propose_recalling(&self, mut commands: Vec<Permitted>) -> Result<Vec<Outcome>, ProposeError> {
+        let (mut outcomes, until) = (Vec::new(), Instant::now() + MAX_WAIT);
+        loop {
+            let attempt = self.proposals.propose_together(commands.clone(), self.timeout()).await?;
+            let applied = attempt.into_iter().take_while(|it| *it != Outcome::Refused(Refusal::HistoryUnavailable));
+            let before = outcomes.len();
+            outcomes.extend(applied);
+            commands.drain(..outcomes.len() - before);
+            let Some(skipped) = commands.first() else { return Ok(outcomes) };
+            let page = self.progress().needed_page(skipped.request).filter(|_| Instant::now() < until);
+            self.recall(page.ok_or(ProposeError::HistoryUnavailable { fetching: None })?).await?;
+        }
     }
 }
 
