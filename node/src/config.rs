@@ -93,6 +93,8 @@ pub struct NodeConfig {
     pub history: Option<Arc<dyn HistoryStore>>,
     /// The size of the cache of archived pages, in bytes.
     pub history_cache_bytes: usize,
+    /// For tests: how long an object of archived history stays at least without a live page.
+    pub keep_unused_objects: Duration,
     /// How long erased data may stay on disk.
     pub forget_within: Duration,
     /// The rate at which stored rows are verified. 0 disables the verification.
@@ -187,6 +189,7 @@ impl NodeConfig {
             keys: None,
             history: None,
             history_cache_bytes: 128 << 20,
+            keep_unused_objects: Tuning::default().keep_unused_objects,
             forget_within: FORGET_WITHIN,
             verify_bytes_per_second: 4 << 20,
             restart: None,
@@ -212,7 +215,10 @@ impl NodeConfig {
             log_bytes: self.log_bytes,
             snapshot_bytes_per_second: self.snapshot_bytes_per_second,
             snapshot_chunk_bytes: self.snapshot_chunk_bytes,
+            // An abandoned transfer keeps the log, and so must end well within the deadline of erasures.
+            snapshot_keep: tuning.snapshot_keep.min(self.forget_within / 10),
             shard_cache_bytes: self.memory.shard_cache,
+            keep_unused_objects: self.keep_unused_objects,
             ..tuning
         }
     }

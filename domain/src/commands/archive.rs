@@ -23,7 +23,7 @@ use crate::store::dyn_rows::ReadFailed;
 use crate::store::keys;
 use crate::store::overlay::Overlay;
 use crate::store::page_rows::{MAX_ARCHIVED_ROWS, PageRows};
-use crate::store::pages::{MIN_UNUSED_US, Object, ObjectId, Page, PageKind};
+use crate::store::pages::{Object, ObjectId, Page, PageKind};
 use crate::store::rows::{Key, Table, expect_intact};
 
 const DAY_US: i64 = 86_400_000_000;
@@ -44,7 +44,10 @@ pub(crate) fn apply(
     let mut archive = Archive { rows, erased, head, now_us: command.stamp_us };
     let seq = match change {
         ArchiveChange::Register { name, size } => archive.register(name, size)?.into(),
-        ArchiveChange::Archive { object, pages } => archive.add_pages(object, &pages)?,
+        ArchiveChange::Archive { object, trusted_us, pages } => {
+            archive.now_us = archive.now_us.min(trusted_us);
+            archive.add_pages(object, &pages)?
+        }
         ArchiveChange::Recall { rows } => archive.recall(&rows)?.into(),
         ArchiveChange::Retire { object, unused_before_us } => archive.retire(object, unused_before_us)?.into(),
         ArchiveChange::Forget { object } => archive.forget(object)?.into(),
@@ -214,8 +217,7 @@ impl Archive<'_, '_> {
 
     fn retire(&mut self, id: ObjectId, unused_before_us: i64) -> Result<bool, ReadFailed> {
         let Some(mut object) = pages::object(self.rows, id)? else { return Ok(false) };
-        let unused_before_us = if bug::is(Bug::CollectIgnoresBackup) { i64::MAX } else { unused_before_us };
-        let before_us = unused_before_us.min(self.now_us.saturating_sub(MIN_UNUSED_US));
+        let before_us = if bug::is(Bug::CollectIgnoresBackup) { i64::MAX } else { unused_before_us };
         if !object.is_retired && object.live_pages == 0 && object.unused_since_us < before_us {
             object.is_retired = true;
             self.put(&object);

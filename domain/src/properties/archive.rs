@@ -9,11 +9,13 @@ use super::golden::{ARCHIVE_REFUSALS, golden, refusal_lines, rows_of};
 use crate::archive::{
     self, ArchiveChange, Location, MergeError, Merged, ObjectId, PageId, PageKey, PageKind, PageRows, PageSet,
 };
+use crate::import::Claim;
 use crate::limits::LEAVES_PER_ROW;
 use crate::read::{self, HistoryRequest, retention};
 use crate::testkit::{ANN, BOB, CID, ROOM, SHARD, World, named};
 use crate::{
-    Action, Batch, Command, Content, Envelope, Key, Outcome, PersonId, Refusal, Role, Table, Visibility, fuzzing,
+    Action, Applied, Batch, Command, Content, Envelope, Key, Outcome, PersonId, Refusal, RequestId, Role, RuleId,
+    Table, Visibility, fuzzing,
 };
 use fixture::{DAY_US, Replica, scan_all, seq_of};
 
@@ -274,18 +276,61 @@ fn object_is_retired_only_after_a_week_without_live_pages() {
     let archive = replica.upload(&[room_page(&replica)]).remove(0);
     assert_eq!(replica.seq_after(&archive), 1);
     let (object, start_us) = (replica.pages()[0].object, replica.shard.last_us());
-    let (retire, forget) =
-        (|unused_before_us| ArchiveChange::Retire { object, unused_before_us }, ArchiveChange::Forget { object });
+    let forget = ArchiveChange::Forget { object };
+    let retire = |day: i64, unused_before_us| {
+        let mut change = ArchiveChange::Retire { object, unused_before_us };
+        change.limit_to(start_us + day * DAY_US, archive::MIN_UNUSED_US);
+        change
+    };
     replica.delay_us = 30 * DAY_US;
-    assert_eq!((replica.seq_after(&retire(i64::MAX)), replica.seq_after(&forget)), (0, 0), "a page is live");
+    assert_eq!((replica.seq_after(&retire(30, i64::MAX)), replica.seq_after(&forget)), (0, 0), "a page is live");
     replica.recall(PAGE);
-    replica.delay_us = 36 * DAY_US;
-    assert_eq!(replica.seq_after(&retire(i64::MAX)), 0);
     replica.delay_us = 38 * DAY_US;
-    assert_eq!(replica.seq_after(&retire(start_us + 29 * DAY_US)), 0, "a backup from before the recall is kept");
-    assert_eq!(replica.seq_after(&retire(start_us + 31 * DAY_US)), 1);
+    assert_eq!(replica.seq_after(&retire(36, i64::MAX)), 0, "the trusted time is behind the clocks");
+    assert_eq!(replica.seq_after(&retire(38, start_us + 29 * DAY_US)), 0, "a backup from before the recall is kept");
+    assert_eq!(replica.seq_after(&retire(38, start_us + 31 * DAY_US)), 1);
     assert_eq!((replica.seq_after(&archive), replica.seq_after(&forget), replica.seq_after(&archive)), (0, 1, 0));
     assert_eq!(archive::objects(&replica.rows, None, 10), Ok(vec![]));
+}
+
+#[test]
+fn imported_items_keep_their_order_when_one_needs_a_page() {
+    let (mut replica, id) = (Replica::new(), |item: u8| RequestId::from_parts(&[&[item]]));
+    let import = |replica: &mut Replica, item, action: Action, content| {
+        let claim = Claim { source: "slack".into(), import: 1, source_id: "1.0".into(), ..Claim::default() };
+        let command = replica.command(ANN, action, &action.imported_content(content, &claim, Some(1)));
+        Command { request: id(item), rule: RuleId::of_import(&action).number(), ..command }
+    };
+    let message = |parent: Option<u8>| Action::ImportMessage { room: ROOM, parent: parent.map(id) };
+    let room = Action::ImportRoom { room: ROOM, visibility: Visibility::Public, peer: None, role: Some(Role::Owner) };
+    let first = [(1, room, named("room")), (2, Action::BeginImport { room: ROOM }, Content::default())];
+    for (item, action, content) in first.into_iter().chain([3, 4].map(|it| (it, message(None), Content::text("old")))) {
+        let command = import(&mut replica, item, action, content);
+        assert_eq!(seq_of(replica.apply(vec![command]).outcomes[0]), Ok(item.into()));
+    }
+    replica.fill();
+    replica.archive_all();
+
+    let later = [(5, None), (6, Some(3)), (7, None)];
+    let later =
+        Vec::from(later.map(|(item, parent)| import(&mut replica, item, message(parent), Content::text("new"))));
+    let seqs = |applied: &Applied| Vec::from_iter(applied.outcomes.iter().copied().map(seq_of));
+    let applied = replica.apply(later.clone());
+    assert_eq!(seqs(&applied), [Ok(5), Err(Refusal::HistoryUnavailable), Err(Refusal::HistoryUnavailable)]);
+    replica.recall(applied.archived[0].1);
+    assert_eq!(seqs(&replica.apply(later[1..].to_vec())), [Ok(6), Ok(7)]);
+}
+
+#[test]
+fn clock_jump_does_not_expire_request_ids() {
+    let mut replica = aged();
+    let (message, trusted_us) = (replica.log[2].commands[0].clone(), replica.shard.last_us());
+    replica.delay_us = 400 * DAY_US;
+    for mut change in replica.upload(&replica.plan(i64::MAX)) {
+        change.limit_to(trusted_us, 0);
+        assert!(replica.seq_after(&change) > 0);
+    }
+    assert!(matches!(replica.apply_recalling(&message), Outcome::Committed { repeated: true, .. }));
 }
 
 #[test]

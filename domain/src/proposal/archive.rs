@@ -32,7 +32,8 @@ pub enum ArchiveChange {
     /// Lists an object before it is uploaded. The seq is 1 if it accepts pages, or 0 if it is retired.
     Register { name: String, size: u64 },
     /// Replaces rows with pages, and skips the pages whose rows have changed. The seq is the number of the others.
-    Archive { object: ObjectId, pages: Vec<StoredPage> },
+    /// Request ids expire only by `trusted_us`, which the leader lowers to the cluster's trusted time.
+    Archive { object: ObjectId, trusted_us: i64, pages: Vec<StoredPage> },
     /// Replaces a page with its rows. The seq is 1, or 0 if no live page has these rows.
     Recall { rows: PageRows },
     /// Allows an object to be deleted, if it has had no live page since before that time. The seq is 1 if so.
@@ -60,7 +61,19 @@ impl ArchiveChange {
                 }
             }
         }
-        groups.into_iter().map(|pages| Self::Archive { object, pages }).collect()
+        groups.into_iter().map(|pages| Self::Archive { object, trusted_us: i64::MAX, pages }).collect()
+    }
+
+    /// Limits the irreversible effects to what is due at the trusted time, which a jump of the clocks does not advance.
+    /// An object must have been unused for at least `min_unused_us`.
+    pub fn limit_to(&mut self, now_us: i64, min_unused_us: i64) {
+        match self {
+            Self::Archive { trusted_us, .. } => *trusted_us = now_us.min(*trusted_us),
+            Self::Retire { unused_before_us, .. } => {
+                *unused_before_us = now_us.saturating_sub(min_unused_us).min(*unused_before_us);
+            }
+            Self::Register { .. } | Self::Recall { .. } | Self::Forget { .. } => {}
+        }
     }
 
     pub fn encode(&self) -> Bytes {
@@ -71,9 +84,10 @@ impl ArchiveChange {
                 out.put_blob(name.as_bytes());
                 out.put_varint(*size);
             }
-            Self::Archive { object, pages } => {
+            Self::Archive { object, trusted_us, pages } => {
                 out.put_u8(2);
                 out.put_array(&object.0);
+                out.put_i64(*trusted_us);
                 for page in pages {
                     out.put_array(&page.id.encode());
                     out.put_varint(page.first);
@@ -105,6 +119,7 @@ impl ArchiveChange {
             1 => Self::Register { name: r.text(MAX_OBJECT_NAME_BYTES)?.to_owned(), size: r.varint()? },
             2 => Self::Archive {
                 object: ObjectId(r.array()?),
+                trusted_us: r.i64()?,
                 pages: r.items(MAX_ARCHIVED_PAGES, |r| {
                     let id = PageId::read(r)?;
                     Ok(StoredPage { id, first: id.read_first(r)?, hash: r.array()?, location: Location::read(r)? })

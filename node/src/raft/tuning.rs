@@ -52,6 +52,8 @@ pub struct Tuning {
     /// follower that is further behind gets a snapshot. The default of 512 MiB is a minute at full speed, and days in
     /// most companies. The node keeps reusing the same log files.
     pub log_bytes: u64,
+    /// How long an object of archived history stays at least without a live page.
+    pub keep_unused_objects: Duration,
     /// The size in bytes of one shard's cache of rooms, members and newest requests. The default of 16 MiB holds 9,000
     /// rooms with four members each.
     pub shard_cache_bytes: usize,
@@ -79,6 +81,7 @@ impl Default for Tuning {
             snapshot_entries: 10_000,
             keep_entries: u64::MAX,
             log_bytes: 512 << 20,
+            keep_unused_objects: Duration::from_micros(hansard_domain::archive::MIN_UNUSED_US as u64),
             shard_cache_bytes: 16 << 20,
             appends_in_flight: 8,
             append_bytes: 512 * 1024,

@@ -55,7 +55,7 @@ pub(super) async fn change(
         ArchiveChange::Register { name, .. } if *name == params.object => {
             check_replicas(&node.member, &place, Check::Settings).await?;
         }
-        ArchiveChange::Archive { object, pages } if *object == id => {
+        ArchiveChange::Archive { object, pages, .. } if *object == id => {
             read_back(node, &shard, is_empty.then_some(&place), &params.object, pages).await?;
         }
         ArchiveChange::Retire { object, .. } if *object == id => {

@@ -40,7 +40,10 @@ impl ShardHandle {
     /// Proposes a change for the worker. Returns the count that the change reports.
     pub(crate) async fn change_archive(&self, change: &ArchiveChange) -> Result<u64, ProposeError> {
         self.require_serving()?;
-        self.propose_archive_change(change).await
+        // Until the trusted time is known, nothing expires.
+        let (mut change, min_unused) = (change.clone(), self.inner.tuning.keep_unused_objects);
+        change.limit_to(self.trusted_us().unwrap_or(i64::MIN), micros(min_unused));
+        self.propose_archive_change(&change).await
     }
 
     /// Recalls some of the pages above `after` that are in `objects`, or in any object if that is empty. Returns their
@@ -65,8 +68,11 @@ impl ShardHandle {
     }
 }
 
+fn micros(span: Duration) -> i64 {
+    i64::try_from(span.as_micros()).unwrap_or(i64::MAX)
+}
+
 fn cutoff_us(now_us: i64, age: Duration) -> i64 {
-    let micros = |span: Duration| i64::try_from(span.as_micros()).unwrap_or(i64::MAX);
     let cutoff_us = now_us.saturating_sub(micros(age)).max(0);
     cutoff_us - cutoff_us % micros(age.min(MAX_CUTOFF_STEP)).max(1)
 }

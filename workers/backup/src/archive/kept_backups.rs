@@ -40,7 +40,6 @@ impl KeptBackups for ScheduledBackups {
                 );
                 return Ok(None);
             }
-            // The shards check the seven days too, but by clocks that may have jumped ahead.
             let Some(now_us) = self.record.trusted_time_us().await? else { return Ok(None) };
             let keep_us = i64::try_from(self.keep_unused.unwrap_or_default().as_micros()).unwrap_or(i64::MAX);
             let oldest_us = oldest_in(&self.store, &self.record.cluster().await?).await?;
