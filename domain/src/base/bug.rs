@@ -158,6 +158,10 @@ bugs! {
     ObserverIgnoresConfinement = "observer-ignores-confinement";
     /// A forced failover ends a shard's confinement, so the successor's new voters may be at any site.
     SuccessorOutsideSites = "successor-outside-sites";
+    /// A send reads an old entry of its room, and so waits for the history store.
+    ApplyFetchesPage = "apply-fetches-page";
+    /// Pages get no new keys, so history that is archived again after a recall has its former key.
+    RecallReusesKey = "recall-reuses-key";
     /// A scan skips an archived page that is unavailable.
     MissingPageIsEmpty = "missing-page-is-empty";
     /// Archiving a page leaves its reactions on the node.

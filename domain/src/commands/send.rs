@@ -1,11 +1,15 @@
 //! Sends a message.
 
 use super::{Allowed, Done, Draft, add_entry, mention};
+use crate::base::bug::{self, Bug};
 use crate::base::kind::Kind;
 use crate::stage::{RoomAt, Stage};
 use crate::store::dyn_rows::ReadFailed;
 
 pub(super) fn apply(stage: &mut Stage<'_>, allowed: &Allowed<'_>, room: RoomAt) -> Result<Done, ReadFailed> {
+    if bug::is(Bug::ApplyFetchesPage) {
+        stage.event(room, 2)?;
+    }
     let done = add_entry(stage, allowed, Kind::Message, room, Draft::default());
     mention::index_new_message(stage, allowed.command, room)?;
     Ok(done)

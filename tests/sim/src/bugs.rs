@@ -19,9 +19,8 @@ use crate::{child_output::violations, growth, offices, world};
 pub(crate) const SEEDS: u64 = 300;
 
 /// The bugs that the simulation may miss, with the tests that detect each. Either another safeguard masks the bug, or
-/// it needs what no run has: files, workers, backups, archived history, branches of confined rooms, or a long snapshot
-/// transfer.
-const ELSEWHERE: [(Bug, &str); 23] = [
+/// it needs what no run has: files, workers, backups, branches of confined rooms, or a long snapshot transfer.
+const ELSEWHERE: [(Bug, &str); 18] = [
     (Bug::DamageTruncatesLog, "storage/tests/damage.rs"),
     (Bug::LogPurgedDuringTransfer, "node/src/shard/tests/transfers.rs"),
     (Bug::NoteDeletesFile, "workers/cleanup/src/unsent.rs"),
@@ -36,14 +35,9 @@ const ELSEWHERE: [(Bug, &str); 23] = [
     (Bug::ManifestWithoutNewShard, "workers/backup/src/point.rs"),
     (Bug::ErasureOfOtherPartForgotten, "workers/backup/src/catalog_tests.rs"),
     (Bug::RestoreDropsConfinement, "domain/src/properties/shards.rs"),
-    (Bug::MissingPageIsEmpty, "domain/src/properties/archive.rs"),
-    (Bug::SideRowLeftBehind, "domain/src/properties/archive.rs"),
-    (Bug::ArchiveIgnoresEdit, "domain/src/properties/archive.rs"),
     (Bug::RecallAppliedTwice, "domain/src/properties/archive.rs"),
     (Bug::SkippedKeyStaysInLog, "domain/src/properties/archive.rs"),
-    (Bug::CollectIgnoresBackup, "domain/src/properties/archive.rs"),
     (Bug::RestoredClusterCollects, "workers/backup/src/archive/tests.rs"),
-    (Bug::ArchiveBeforeReadBack, "workers/backup/src/archive/stores.rs"),
     (Bug::MirrorIgnoresConfinement, "workers/backup/src/archive/stores.rs"),
 ];
 
@@ -87,6 +81,19 @@ const GROWTH_BUGS: [Bug; 11] = [
 
 /// The bugs that need a layout that only the world simulation draws.
 const WORLD_BUGS: [Bug; 2] = [Bug::FinalAckFollowsHome, Bug::FailoverNeedsEveryShard];
+
+/// The bugs that need archived history.
+const ARCHIVE_BUGS: [Bug; 9] = [
+    Bug::MissingPageIsEmpty,
+    Bug::SideRowLeftBehind,
+    Bug::ArchiveIgnoresEdit,
+    Bug::RecallAppliedTwice,
+    Bug::RecallReusesKey,
+    Bug::SkippedKeyStaysInLog,
+    Bug::CollectIgnoresBackup,
+    Bug::ArchiveBeforeReadBack,
+    Bug::ApplyFetchesPage,
+];
 
 fn named(name: &str) -> Result<Bug> {
     let known = || Bug::ALL.iter().map(|bug| bug.name()).collect::<Vec<_>>().join(", ");
@@ -158,6 +165,7 @@ fn elsewhere(bug: Bug) -> Option<&'static str> {
 fn hunt(bug: Bug, first: u64, seeds: u64) -> Result<Option<Caught>> {
     let limits = WITHIN_LIMITS.contains(&bug);
     let range = match bug {
+        _ if ARCHIVE_BUGS.contains(&bug) => crate::archive::FIRST_SEED,
         _ if WORLD_BUGS.contains(&bug) => world::FIRST_SEED,
         _ if GROWTH_BUGS.contains(&bug) => growth::FIRST_SEED,
         _ if OFFICE_BUGS.contains(&bug) => offices::FIRST_SEED,

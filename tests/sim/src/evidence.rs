@@ -17,6 +17,8 @@ use hansard_domain::{
 use hansard_node::raft::voters_of;
 use hansard_storage::{ShardRows, Store};
 
+use crate::archive;
+
 /// A summary of a replica.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Head {
@@ -122,7 +124,7 @@ pub(crate) fn view<'a>(stores: impl IntoIterator<Item = &'a (usize, Store)>) -> 
 }
 
 /// Returns the replicas that placement assigns and that are running.
-fn placed<'a>(view: &MetaView, stores: &'a [(usize, Store)]) -> BTreeMap<ShardId, Vec<(usize, &'a Store)>> {
+pub(crate) fn placed<'a>(view: &MetaView, stores: &'a [(usize, Store)]) -> BTreeMap<ShardId, Vec<(usize, &'a Store)>> {
     let of = |id: &u64| stores.iter().find(|(_, store)| store.identity().node == *id);
     let replicas = |place: &ShardPlace| {
         place.voters.iter().chain(&place.observers).filter_map(of).map(|(node, store)| (*node, store)).collect()
@@ -172,14 +174,14 @@ impl Evidence {
         for (id, placed) in placed(&view, stores) {
             evidence.voters.insert(id, voters_placed(&view, id));
             for (node, store) in &placed {
-                let rows = hash_rows(&store.shard(id)?.rows())?;
+                let rows = hash_rows(&archive::rows(store, id)?)?;
                 let replica = Replica { node: *node, head: head(id, store)?, rows };
                 evidence.replicas.entry(id).or_default().push(replica);
             }
             // In a stuck cluster, a lagging replica would make acked entries look lost.
             let replicas = evidence.replicas.get(&id).into_iter().flatten().zip(&placed);
             let Some((_, (_, furthest))) = replicas.max_by_key(|(replica, _)| replica.head.applied) else { continue };
-            let rows = furthest.shard(id)?.rows();
+            let rows = archive::rows(furthest, id)?;
             evidence.records.insert(id, read_record(id, &rows)?);
             if id != ShardId::META {
                 evidence.read_rooms(id, &rows, people)?;

@@ -148,6 +148,7 @@ pub(crate) struct Inner {
     pub(crate) erasures: crate::features::erasure::Erasures,
     pub(crate) hooks: crate::hooks::Notes,
     pub(crate) content: crate::content::Notes,
+    pub(crate) archive: crate::archive::Notes,
 }
 
 pub(crate) fn now() -> Duration {

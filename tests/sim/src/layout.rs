@@ -125,5 +125,6 @@ pub(crate) fn node_config(size: Size, index: usize, generation: u64, snapshot_en
     config.log_bytes = LOG_BYTES;
     config.snapshot_chunk_bytes = CHUNK_BYTES;
     config.keep_moved = KEEP_MOVED;
+    crate::archive::configure(&mut config);
     config
 }

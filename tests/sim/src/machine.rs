@@ -309,13 +309,15 @@ impl Machine {
     }
 
     fn options(&self, options: Options) -> Options {
+        // An entry may take a quarter of a segment, and only recalls fill a whole batch.
+        let segment_bytes = if crate::archive::is_enabled() { 5 * SEGMENT_BYTES } else { SEGMENT_BYTES };
         Options {
             cluster: options.cluster,
-            segment_bytes: SEGMENT_BYTES,
+            segment_bytes,
             flush_after_bytes: if self.quiet { NEVER } else { 64 << 10 },
-            ballast_bytes: SEGMENT_BYTES,
-            stop_accepting_below: 3 * SEGMENT_BYTES,
-            free_ballast_below: SEGMENT_BYTES,
+            ballast_bytes: segment_bytes,
+            stop_accepting_below: 3 * segment_bytes,
+            free_ballast_below: segment_bytes,
             ..Options::small(options.dir, options.fresh)
         }
     }

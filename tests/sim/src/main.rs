@@ -4,8 +4,10 @@
 //! `hansard-sim --seeds 50` runs many seeds, each in its own process. `hansard-sim --seed 7` replays one seed and
 //! prints its trace. Seeds from 1,000,000,000 on run the [`offices`] simulation, and those from 2,000,000,000 on the
 //! [`growth`] simulation. Seeds from 4,000,000,000 on run all three in turn, with [`hooks`], and those from
-//! 5,000,000,000 on also with [`content`]. Seeds from 6,000,000,000 on draw their own [`world`].
+//! 5,000,000,000 on also with [`content`]. Seeds from 6,000,000,000 on draw their own [`world`]. Seeds from
+//! 8,000,000,000 on add an [`archive`] to all of these in turn.
 
+mod archive;
 mod bootstraps;
 #[cfg(feature = "seeded-bugs")]
 mod bugs;
@@ -128,6 +130,7 @@ fn replay(seed: u64, args: Args) -> Result<bool> {
     findings::watch_panics();
     let simulation = thread::Builder::new().stack_size(STACK).spawn(move || {
         trace::begin(!args.quiet, args.packets || file.is_some(), file);
+        let seed = archive::enable(seed);
         match hooks::scenario_seed(seed) {
             _ if seed >= seed::FIRST_REPLACING_SEED => run::run(seed, args.lying),
             _ if seed >= world::FIRST_SEED => world::run(seed),

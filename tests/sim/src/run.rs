@@ -11,6 +11,7 @@ use anyhow::{Context, Result, anyhow, ensure};
 use turmoil::{Builder, Sim};
 
 use crate::{
+    archive::{self, Archive},
     bootstraps, cluster, content,
     evidence::{self, Evidence},
     faults::Faults,
@@ -75,6 +76,7 @@ pub(crate) struct Run<'a> {
     pub(crate) history: History,
     pub(crate) findings: Findings,
     pub(crate) observer: Option<Observer>,
+    pub(crate) archive: Option<Archive>,
     orders: Orders,
     recovery: Option<Recovery>,
     /// The webhook workers, if the seed has webhooks.
@@ -133,8 +135,10 @@ impl Run<'_> {
         (plan.size.initial_nodes..plan.size.nodes).for_each(|node| supervisor.start_at(node, Duration::MAX));
         let workers = hooks::is_enabled(plan.seed).then(|| hooks::add_hosts(&mut sim, plan, &history));
         let has_content = content::is_enabled(plan.seed);
+        let archive = Archive::new(&mut sim, plan, &history, &findings);
         Ok(Self {
             sim,
+            archive,
             supervisor,
             orders,
             history,
@@ -170,7 +174,8 @@ impl Run<'_> {
         let of_hooks = self.workers.map(|_| self.history.with(|inner| inner.hooks.to_string()));
         let of_content = self.has_content.then(|| self.history.with(|inner| inner.content.to_string()));
         let recovered = self.recovery.map(|recovery| recovery.to_string());
-        let recovered = Vec::from_iter(recovered.into_iter().chain(of_hooks).chain(of_content)).join(" ");
+        let of_archive = self.archive.map(|archive| archive.to_string());
+        let recovered = Vec::from_iter([recovered, of_hooks, of_content, of_archive].into_iter().flatten()).join(" ");
         Report { hash, lines, acked, faults, recovered, elapsed, violations }
     }
 
@@ -248,6 +253,7 @@ impl Run<'_> {
         self.until("all webhooks are delivered", hooks::DELIVERY, |run| {
             Ok(run.workers.is_none() || run.history.with(|inner| inner.hooks.has_stopped))
         })?;
+        archive::finish(self)?;
         let quiet = self.sim.elapsed() + QUIET;
         while self.sim.elapsed() < quiet {
             self.step()?;
@@ -285,6 +291,9 @@ impl Run<'_> {
         if let Some(observe) = self.observer.as_mut().filter(|_| self.steps.is_multiple_of(POLL_STEPS)) {
             observe(&self.supervisor, now);
         }
+        if let Some(archive) = self.archive.as_mut().filter(|_| self.steps.is_multiple_of(POLL_STEPS)) {
+            archive.poll(&mut self.sim, &self.supervisor, now);
+        }
         bootstraps::take_repeats().iter().for_each(|repeat| self.findings.add("bootstrapped_once", repeat));
         leaders::take_disputes().iter().for_each(|dispute| self.findings.add("one_leader", dispute));
         Ok(done)
@@ -310,7 +319,9 @@ impl Run<'_> {
 
     pub(crate) fn evidence(&self) -> Result<Evidence> {
         let people: Vec<String> = self.history.with(|inner| inner.people.values().cloned().collect());
-        Evidence::read(&self.supervisor.stores(), &people)
+        let mut evidence = Evidence::read(&self.supervisor.stores(), &people)?;
+        self.history.with(|inner| archive::remove_filler(&inner.archive, &mut evidence));
+        Ok(evidence)
     }
 
     fn heads(&self) -> Result<BTreeMap<String, u64>> {

@@ -106,6 +106,18 @@ fn more_content_seeds_pass_and_replay_to_the_same_trace() {
     pass(5_000_000_003, 3);
 }
 
+/// The seeds add an archive to the main simulation, to automatic replacement and to a world.
+#[test]
+fn more_archive_seeds_pass_and_replay_to_the_same_trace() {
+    pass(8_000_000_004, 3);
+}
+
+/// The seeds add an archive to the office and the growth simulation, with imports and webhooks.
+#[test]
+fn more_archive_seeds_pass_with_all_features() {
+    pass(8_000_000_000, 2);
+}
+
 // Promise acks-survive-office-loss: In layouts that the seed draws, any node or site is destroyed.
 #[test]
 fn more_world_seeds_pass_and_three_replay_to_the_same_trace() {

@@ -23,6 +23,10 @@ pub(super) async fn run(room: &Room, mut rng: StdRng) -> turmoil::Result {
             view(room, at).await?;
         }
         pause(&mut rng, 600).await;
+        if crate::archive::is_enabled() {
+            // An older message may be archived. Its version is above those of the first changes.
+            change(room, rng.random_range(0..=at), 4 + at as u32, rng.random_range(0..6)).await?;
+        }
         view(room, rng.random_range(0..=at)).await?;
     }
     // A preview is lost if a worker or a leader fails, so one link is not enough.

@@ -23,7 +23,7 @@ pub(crate) use self::{invariants::check, notes::Notes, pages::Site};
 use crate::{features::call_with_retry, history::History, layout::router_url, net::connector, tokens::token};
 
 /// The first seed with this workload.
-const FIRST_SEED: u64 = 5_000_000_000;
+pub(crate) const FIRST_SEED: u64 = 5_000_000_000;
 /// The number of rooms.
 const ROOMS: usize = 2;
 const PAUSE: Duration = Duration::from_millis(500);

@@ -87,6 +87,12 @@ pub(super) struct Listing {
 }
 
 impl Notes {
+    /// Returns a text from each message whose erasure was acknowledged.
+    pub(crate) fn erased_texts(&self) -> Vec<String> {
+        let messages = self.rooms.values().flat_map(|room| &room.messages);
+        messages.filter(|message| message.is_erased).map(|message| message.prefix.clone()).collect()
+    }
+
     /// Whether all users are in their rooms, so that the faults can begin.
     pub(crate) fn is_ready(&self) -> bool {
         self.rooms.len() == ROOMS && self.imports.has_connected && self.admissions.room.is_some()

@@ -39,6 +39,13 @@ pub(crate) struct Erasures {
     erased: Vec<(String, String)>,
 }
 
+impl Erasures {
+    /// Returns the texts whose erasure was acknowledged.
+    pub(crate) fn texts(&self) -> Vec<String> {
+        self.erased.iter().map(|(text, _)| text.clone()).collect()
+    }
+}
+
 /// Runs at least one round, and starts no other once the faults have ended.
 pub(crate) async fn run(history: History, mut rng: StdRng) -> turmoil::Result {
     // Operators can erase, as records officers can, and need no appointment.
@@ -126,7 +133,7 @@ pub(crate) fn check(erasures: &Erasures, stores: &[(usize, Store)], evidence: &m
         let newest = replicas.iter().map(|replica| replica.head.applied).max();
         let is_current = |node: usize| replicas.iter().any(|it| it.node == node && Some(it.head.applied) == newest);
         for (node, store) in stores.iter().filter(|(node, _)| is_current(*node)) {
-            let rows = store.shard(*shard)?.rows();
+            let rows = crate::archive::rows(store, *shard)?;
             violations
                 .extend(leftovers(erasures, &rows)?.iter().map(|what| format!("node{node}, shard {shard}: {what}")));
             if *shard == ShardId::META {

@@ -182,7 +182,7 @@ fn headers(view: &MetaView, stores: &[(usize, Store)]) -> Result<BTreeMap<ShardI
     for shard in view.places().map(|place| place.shard) {
         let replicas = stores.iter().filter_map(|(_, store)| Some((applied(store, shard)?, store)));
         let Some((_, store)) = replicas.max_by_key(|(index, _)| *index) else { continue };
-        let (rows, mut headers) = (store.shard(shard)?.rows(), Vec::new());
+        let (rows, mut headers) = (crate::archive::rows(store, shard)?, Vec::new());
         while let Some(leaf) = read::leaf(&rows, shard, headers.len() as u64)? {
             headers.push(leaf.header);
         }

@@ -92,7 +92,7 @@ pub(super) fn search(machine: &Machine, shared: &Shared) {
     }
     let store = machine.remains(u64::MAX);
     let shards = store.as_ref().map(|store| store.shards()).unwrap_or_default();
-    for rows in shards.iter().filter_map(|shard| Some(store.as_ref()?.shard(*shard).ok()?.rows())) {
+    for rows in shards.iter().filter_map(|shard| crate::archive::rows(store.as_ref()?, *shard).ok()) {
         for (key, value) in Table::ALL.iter().flat_map(|table| scan(&rows, *table).unwrap_or_default()) {
             markers.extend(markers_in(&[key, value].concat()));
         }

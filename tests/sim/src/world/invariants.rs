@@ -52,7 +52,9 @@ fn surviving_bytes(play: &Play<'_>) -> Result<Vec<u8>> {
         let disk = play.run.supervisor.machines[machine].disk().copy();
         disk.names().iter().filter_map(|name| disk.read(name).ok().flatten()).for_each(|file| bytes.extend(file));
         for shard in store.shards() {
-            scan(&store.shard(shard)?.rows(), Table::Event)?.into_iter().for_each(|(_, block)| bytes.extend(block));
+            scan(&crate::archive::rows(&store, shard)?, Table::Event)?
+                .into_iter()
+                .for_each(|(_, block)| bytes.extend(block));
         }
     }
     Ok(bytes)

@@ -18,6 +18,7 @@ use flate2::read::DeflateDecoder;
 use flate2::write::DeflateEncoder;
 use hansard_domain::ShardId;
 use hansard_domain::archive::object_folder;
+use hansard_domain::bug::{self, Bug};
 use hansard_node::PageAddress;
 use hansard_runtime::Entropy;
 
@@ -27,7 +28,7 @@ const VERSION: u8 = 1;
 const MAX_PAGE_BYTES: usize = 4 << 20;
 
 /// Whether an object has the hash that its name contains. This needs no key.
-pub(super) fn is_intact(name: &str, object: &[u8]) -> bool {
+pub fn is_intact(name: &str, object: &[u8]) -> bool {
     name.rsplit('/').next() == Some(&sha256(object))
 }
 
@@ -47,7 +48,9 @@ pub(super) fn pack(
     for rows in pages {
         ensure!(rows.len() <= MAX_PAGE_BYTES, "a page of {} bytes is too large to archive", rows.len());
         let mut key = [0; 32];
-        entropy.fill(&mut key);
+        if !bug::is(Bug::RecallReusesKey) {
+            entropy.fill(&mut key);
+        }
         let mut encoder = DeflateEncoder::new(Vec::new(), Compression::default());
         encoder.write_all(rows)?;
         let mut page = encoder.finish()?;
@@ -80,8 +83,8 @@ pub(super) fn open(address: &PageAddress, stored: &[u8]) -> Result<Bytes> {
     Ok(rows.into())
 }
 
-/// Like [`open`], given the whole object.
-pub(super) fn open_in(object: &[u8], address: &PageAddress) -> Result<Bytes> {
+/// Returns the rows of a page, given the whole object.
+pub fn open_in(object: &[u8], address: &PageAddress) -> Result<Bytes> {
     let rest = object.get(address.offset as usize..).unwrap_or_default();
     open(address, rest.get(..address.length as usize).unwrap_or(rest))
 }

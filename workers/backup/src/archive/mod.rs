@@ -18,6 +18,7 @@ mod verification;
 pub use archiver::{Archiver, DEFAULT_AGE, Mode, REQUEST_ID_NOTICE};
 pub use collection::KeptBackups;
 pub use counters::Counters;
+pub use format::{is_intact, open_in};
 pub use kept_backups::ScheduledBackups;
 pub(crate) use restored::{check_restored, warn_if_unreadable};
 pub use stores::HistoryStores;

@@ -58,7 +58,7 @@ fn read_sent(room: &str, stores: &[(usize, Store)], evidence: &Evidence) -> Resu
     let shard = evidence.rooms.get(room).and_then(|room| room.shard).context("a room with webhooks is missing")?;
     let replica = evidence.replicas.get(&shard).into_iter().flatten().max_by_key(|replica| replica.head.applied);
     let store = replica.and_then(|replica| stores.iter().find(|(node, _)| *node == replica.node));
-    let rows = store.context("a room with webhooks has no replica")?.1.shard(shard)?.rows();
+    let rows = crate::archive::rows(&store.context("a room with webhooks has no replica")?.1, shard)?;
     let (mut found, mut next, mut head) = (Vec::new(), 0, 0);
     loop {
         let page = read::record(&rows, shard, next, 100, 1 << 20)?;
