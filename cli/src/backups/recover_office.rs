@@ -40,7 +40,8 @@ pub(crate) async fn run(args: RecoverOfficeArgs) -> Result<Exit> {
             eprintln!("not recovered: {time}, {kind} by {actor}{room}: {}", render::printable(why));
         }
     };
-    let shards = OfficeRecovery::new(args.node.transport()?, tls, nodes).run(&remains, &mut report).await;
+    let mut recovery = OfficeRecovery::new(args.node.transport()?, tls, nodes).with_history(config.history);
+    let shards = recovery.run(&remains, &mut report).await;
     let advice = "the recovery stopped; the failover may not have finished. Run this command again when `hansard \
          cluster status` shows no failover and this node is running";
     if shards.context(advice)? == 0 {

@@ -4,10 +4,10 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use hansard_domain::archive::{MergeError, Merged};
+use hansard_domain::archive::{self, MergeError, Merged, PageSet};
 use hansard_domain::meta::deferred;
 use hansard_domain::read::replay::{self, LostEntry};
-use hansard_domain::{Kind, PersonId, RoomId, ShardId};
+use hansard_domain::{Kind, PersonId, RoomId, Rows, ShardId};
 use hansard_proto::{cluster::v1 as wire, convert::bytes};
 use hansard_runtime::net::{Tls, Transport};
 use hansard_storage::StoreError;
@@ -15,6 +15,7 @@ use tokio::time::{Instant, sleep, timeout};
 use tonic::Code;
 
 use super::{RebuildError, SurvivingData};
+use crate::archive::{HistoryStore, PageAddress, PageCache};
 use crate::member::PeerClients;
 
 /// The timeout for replaying one page. Its entries may all be in one room, in which case each needs its own commit.
@@ -41,12 +42,19 @@ pub struct OfficeRecovery {
     clients: PeerClients,
     /// The addresses to try. The first is tried next.
     nodes: Vec<String>,
+    pages: Arc<PageCache>,
 }
 
 impl OfficeRecovery {
     /// Creates a client that connects to one of `nodes` on first use. `nodes` must not be empty.
     pub fn new(transport: Arc<dyn Transport>, tls: Option<Arc<Tls>>, nodes: Vec<String>) -> Self {
-        Self { clients: PeerClients::new(transport, tls), nodes }
+        Self { clients: PeerClients::new(transport, tls), nodes, pages: PageCache::new(None, 0) }
+    }
+
+    /// Sets the stores from which the office's archived history is read.
+    #[must_use]
+    pub fn with_history(self, store: Option<Arc<dyn HistoryStore>>) -> Self {
+        Self { pages: PageCache::new(store, 0), ..self }
     }
 
     /// Replays every change on these disks that a forced failover lost. Returns the number of their shards that had a
@@ -83,11 +91,7 @@ impl OfficeRecovery {
                 }
             }
             loop {
-                let (page, next) =
-                    replay::lost(&Merged::without_source(&rows), shard, from).map_err(|error| match error {
-                        MergeError::Store(error) => error,
-                        MergeError::NeedsPage(page) => StoreError::NeedsPage(page),
-                    })?;
+                let (page, next) = self.read_lost(&rows, shard, from).await?;
                 if std::mem::replace(&mut from, next) == next {
                     break;
                 }
@@ -99,6 +103,29 @@ impl OfficeRecovery {
             }
         }
         Ok(shards)
+    }
+
+    /// Reads the next lost entries. The office may have archived them, or the messages that they refer to.
+    async fn read_lost(
+        &self,
+        rows: &impl Rows<Error = StoreError>,
+        shard: ShardId,
+        from: u64,
+    ) -> Result<(Vec<LostEntry>, u64), RebuildError> {
+        let mut fetched = PageSet::default();
+        loop {
+            let id = match replay::lost(&Merged::new(rows, &fetched), shard, from) {
+                Ok(found) => return Ok(found),
+                Err(MergeError::Store(error)) => return Err(error.into()),
+                Err(MergeError::NeedsPage(id)) => id,
+            };
+            let (page, object) = archive::locate(rows, id)?.ok_or(StoreError::NeedsPage(id))?;
+            let page = self.pages.fetch(PageAddress::new(shard, &object.name, &page.location), page.hash).await;
+            fetched.insert(page.map_err(|error| {
+                let advice = "pass the office's history stores with --history-stores";
+                RebuildError::Wrong(format!("the office's archived history is unreadable; {advice}: {error}"))
+            })?);
+        }
     }
 
     /// Calls the shard's leader.

@@ -3,7 +3,7 @@
 use hansard_domain::read::replay::{self, LostEntry, Plan, Survivor};
 use hansard_domain::{Action, Content, Outcome, Refusal, RuleId};
 
-use crate::shard::error::{ProposeError, unreadable};
+use crate::shard::error::ProposeError;
 use crate::shard::handle::ShardHandle;
 use crate::shard::propose::batch::Permitted;
 use crate::shard::request::ProposeRequest;
@@ -16,7 +16,9 @@ impl ShardHandle {
     /// Fails if the proposal has no outcome. Retrying is safe.
     pub(crate) async fn replay(&self, lost: &LostEntry, kept: u64) -> Result<Plan, ProposeError> {
         let (header, failovers) = (&lost.entry.header, self.guard.lease.view().failovers_in_ids(self.id()));
-        let plan = Survivor { rows: &self.rows(), kept, failovers }.plan(lost).map_err(unreadable)?;
+        // Only a reader thread waits for the pages of archived messages.
+        let entry = lost.clone();
+        let plan = self.read_applied(move |rows| Survivor { rows, kept, failovers }.plan(&entry)).await?;
         let Plan::Propose(request, action, ref content) = plan else { return Ok(plan) };
         let operator = header.rule == RuleId::OperatorsRedact.number();
         let wanted = ProposeRequest { actor: header.actor, operator, request, action, content: content.encode() };
