@@ -36,6 +36,8 @@ pub enum LoadCommand {
     Recovery(RecoveryArgs),
     /// Measure search latency and index size.
     Search(SearchArgs),
+    /// Store messages of prose, to measure storage. Each run adds to the same rooms. Requires a load-test cluster.
+    Fill(FillArgs),
     /// Simulate up to millions of users from a scenario, and verify every delivery.
     Users(Box<crate::users::UsersArgs>),
     /// List the built-in scenarios for `load users`, or print one to use as a template.
@@ -276,6 +278,31 @@ pub struct RecoveryArgs {
     /// Total messages per second before, during and after the catch-up.
     #[arg(long, default_value_t = 2_000, value_parser = value_parser!(u32).range(1..=1_000_000))]
     pub rate: u32,
+}
+
+/// `hansard load fill`
+#[derive(Debug, Args)]
+#[command(mut_args(hide_measurement_option))]
+pub struct FillArgs {
+    /// The target cluster.
+    #[command(flatten)]
+    pub common: Common,
+    /// Number of rooms, which receive the messages in turn.
+    #[arg(long, default_value_t = 2_000, value_parser = value_parser!(u32).range(1..=100_000))]
+    pub rooms: u32,
+    /// Total number of messages.
+    #[arg(long, default_value_t = 100_000, value_parser = value_parser!(u32).range(1..=1_000_000_000))]
+    pub messages: u32,
+    /// Message size, in bytes.
+    #[arg(long, default_value_t = 200, value_parser = value_parser!(u32).range(32..=16_384))]
+    pub bytes: u32,
+}
+
+/// Hides the options that `load fill` ignores, because it has no measurement period or thresholds.
+fn hide_measurement_option(arg: clap::Arg) -> clap::Arg {
+    let is_ignored =
+        matches!(arg.get_id().as_str(), "seconds" | "warmup" | "max_p99_ms" | "max_server_cpu_us" | "min_rate");
+    if is_ignored { arg.hide(true) } else { arg }
 }
 
 /// `hansard load search`

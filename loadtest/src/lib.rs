@@ -39,8 +39,8 @@ use std::sync::{Mutex, MutexGuard, PoisonError};
 use anyhow::Result;
 
 pub use args::{
-    AppendArgs, ConnectArgs, FailoverArgs, FanoutArgs, GrowArgs, HistoryArgs, LoadCommand, Output, RecoveryArgs,
-    SearchArgs,
+    AppendArgs, ConnectArgs, FailoverArgs, FanoutArgs, FillArgs, GrowArgs, HistoryArgs, LoadCommand, Output,
+    RecoveryArgs, SearchArgs,
 };
 pub use scrape::metrics_page;
 
@@ -61,6 +61,7 @@ pub fn run(command: LoadCommand) -> Result<bool> {
             LoadCommand::History(args) => history::run(args).await,
             LoadCommand::Recovery(args) => recovery::run(args).await,
             LoadCommand::Search(args) => search::run(args).await,
+            LoadCommand::Fill(args) => users::fill(args).await,
             LoadCommand::Users(args) => users::run(*args).await,
             LoadCommand::Scenario(args) => users::print_scenario(&args).map(|()| true),
             LoadCommand::Worker(args) => users::work(args).await.map(|()| true),

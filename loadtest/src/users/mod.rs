@@ -10,6 +10,7 @@ mod capacity;
 mod checker;
 mod clock;
 mod controller;
+mod fill;
 mod link;
 mod plan;
 mod protocol;
@@ -23,6 +24,7 @@ use std::io::Write;
 use anyhow::Result;
 pub(crate) use args::{ScenarioArgs, UsersArgs, WorkerArgs};
 pub(crate) use controller::run;
+pub(crate) use fill::run as fill;
 pub(crate) use worker::run as work;
 
 /// Prints a built-in scenario, or lists all of them.

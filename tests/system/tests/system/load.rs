@@ -235,3 +235,26 @@ fn recovery_benchmark_replaces_a_node_and_loses_nothing() {
     assert!(report["caught_up_messages"].as_u64() >= Some(400), "{report}");
     assert!(report["lost"] == 0 && report["duplicated"] == 0 && report["misplaced"] == 0, "{report}");
 }
+
+#[test]
+fn fill_adds_prose_to_the_same_rooms_at_each_run() {
+    let cluster =
+        Cluster::start(&["--nodes", "1", "--routers", "1", "--shards", "1", "--for-load-tests", "--no-search"]);
+    for _ in 0..2 {
+        let mut fill = hansard();
+        fill.args(["load", "fill", "--rooms", "3", "--messages", "6", "--ready-file"]);
+        crate::backup::run(fill.arg(cluster.data().with_file_name("ready.json"))).expect("filled");
+    }
+    let lines = |args: &[&str]| -> Vec<serde_json::Value> {
+        let output = cluster.run("load-fill-0", 0, &[args, &["--output", "json"]].concat());
+        output.lines().map(|line| serde_json::from_str(line).unwrap()).collect()
+    };
+    let rooms = lines(&["room", "list"]);
+    assert_eq!(rooms.len(), 3);
+    let events = lines(&["history", rooms[0]["id"].as_str().unwrap()]);
+    let texts = events.iter().filter(|event| event["kind"] == "message").map(|event| event["text"].as_str().unwrap());
+    assert_eq!(
+        texts.collect::<std::collections::BTreeSet<_>>().iter().map(|text| text.len()).collect::<Vec<_>>(),
+        [200; 4]
+    );
+}
