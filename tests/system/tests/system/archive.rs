@@ -19,8 +19,9 @@ use crate::{
     traffic::client,
 };
 
-const ONE_NODE: [&str; 8] = ["--nodes", "1", "--routers", "1", "--shards", "1", "--no-push", "--no-webhooks"];
-const ARCHIVE: [&str; 2] = ["--archive", "0s"];
+pub(crate) const ONE_NODE: [&str; 8] =
+    ["--nodes", "1", "--routers", "1", "--shards", "1", "--no-push", "--no-webhooks"];
+pub(crate) const ARCHIVE: [&str; 2] = ["--archive", "0s"];
 const STORES: [&str; 2] = ["history", "history-mirror"];
 
 async fn until(what: &str, mut done: impl AsyncFnMut() -> bool) {
@@ -60,7 +61,7 @@ async fn wait_until_archived(cluster: &Cluster) {
 }
 
 /// Creates a room of Alice and Bob with `count` messages of Bob, and returns its id and their seqs.
-async fn fill_room(cluster: &Cluster, name: &str, count: usize) -> (String, Vec<u64>) {
+pub(crate) async fn fill_room(cluster: &Cluster, name: &str, count: usize) -> (String, Vec<u64>) {
     let (alice, bob) = (client(cluster, "alice").await, client(cluster, "bob").await);
     let room = alice.create_room(name, "", Visibility::Public).await.expect("a room").id;
     bob.join(&room).await.expect("joined");
@@ -71,21 +72,21 @@ async fn fill_room(cluster: &Cluster, name: &str, count: usize) -> (String, Vec<
     (room, seqs)
 }
 
-async fn history(person: &Client, room: &str) -> Vec<Event> {
+pub(crate) async fn history(person: &Client, room: &str) -> Vec<Event> {
     let page = person.history(room, 0, 0, 1_000).await.expect("a page");
     assert_eq!(page.to_seq, page.head_seq);
     page.events
 }
 
-fn has_text(events: &[Event], text: &str) -> bool {
+pub(crate) fn has_text(events: &[Event], text: &str) -> bool {
     events.iter().any(|event| event.text == text)
 }
 
-fn has_archive(cluster: &Cluster) -> bool {
+pub(crate) fn has_archive(cluster: &Cluster) -> bool {
     metric(&cluster.ready.nodes[0].metrics, "hansard_node_shard_has_archive") > 0
 }
 
-fn erase(cluster: &Cluster, room: &str, seq: u64) {
+pub(crate) fn erase(cluster: &Cluster, room: &str, seq: u64) {
     cluster.run("alice", 0, &["audit", "erase", room, &seq.to_string(), "--ground", "GDPR 17(1)(b)"]);
 }
 
@@ -253,7 +254,7 @@ async fn backup_worker_archives_and_a_restore_erases_archived_messages_again() {
 }
 
 /// A worker that is killed when the value is dropped.
-struct Running(std::process::Child);
+pub(crate) struct Running(pub(crate) std::process::Child);
 
 impl Drop for Running {
     fn drop(&mut self) {

@@ -18,7 +18,7 @@ use hansard_client::{
 
 use crate::{
     audit::{as_second_operator, reason, run_and_approve},
-    harness::{Cluster, binary, eventually, hansard},
+    harness::{Cluster, archiving, binary, eventually, hansard},
     policy::activate_policy,
     record::worker,
     traffic::{Traffic, client},
@@ -52,6 +52,7 @@ pub(crate) fn run(command: &mut Command) -> Result<String, (i32, String)> {
 
 /// Runs `hansard backup create` with the worker settings of a `hansard dev` cluster.
 pub(crate) fn create(cluster: &Cluster, store: &Path) -> String {
+    cluster.archiving.catch_up();
     let mut command = hansard();
     command.args(["backup", "create", "--store"]).arg(store);
     run(command.arg("--config").arg(cluster.data().join("dev/worker.toml"))).expect("a backup")
@@ -61,6 +62,7 @@ pub(crate) fn create(cluster: &Cluster, store: &Path) -> String {
 fn hansard_with_few_descriptors() -> Command {
     let mut command = Command::new("sh");
     command.args(["-c", r#"ulimit -Sn 16; exec "$0" "$@""#, binary()]);
+    archiving::pass_stores(&mut command);
     command
 }
 

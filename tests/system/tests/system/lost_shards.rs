@@ -10,6 +10,8 @@ use hansard_runtime::net::{Role, TcpTransport, Tls, TlsPaths, channel};
 use serde_json::Value;
 
 use crate::{
+    archive::ARCHIVE,
+    archive_recovery::archive,
     backup::{create, restore, run, start_from},
     backup_parts::backup,
     evidence::read_with_python,
@@ -203,7 +205,18 @@ async fn shard_that_a_restore_gives_up_serves_new_rooms() {
 // Promise backups-restore.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn shard_without_replicas_is_restored_into_the_running_cluster() {
-    let cluster = start(&["--nodes", "6", "--routers", "1", "--shards", "2", "--sealed"]);
+    restore_shard_without_replicas(false).await;
+}
+
+// Promise backups-restore.
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn shard_without_replicas_is_restored_with_its_archive() {
+    restore_shard_without_replicas(true).await;
+}
+
+async fn restore_shard_without_replicas(is_archived: bool) {
+    let args = ["--nodes", "6", "--routers", "1", "--shards", "2", "--sealed"];
+    let cluster = start(&[&args[..], if is_archived { &ARCHIVE } else { &[] }].concat());
     eventually("meta has five voters", || status(&cluster).shards[0].voters.len() == 5).await;
     // The shard on the sixth node can lose all its voters without the majority of `meta`.
     let GetClusterStatusResponse { nodes, shards, .. } = status(&cluster);
@@ -213,7 +226,15 @@ async fn shard_without_replicas_is_restored_into_the_running_cluster() {
     let (user, store) = (client(&cluster, "alice").await, tempfile::tempdir().unwrap());
     let room = user.create_room("clinic", "", Visibility::Private).await.expect("a room").id;
     let erased = user.send(&room, "my diagnosis").await.expect("sent").seq;
+    if is_archived {
+        // The change of topic stays local, so the restore recalls the page before it, and keeps the page after it.
+        cluster.run("alice", 0, &["room", "topic", &room, "appointments"]);
+    }
     user.send(&room, "lunch").await.expect("sent");
+    if is_archived {
+        user.send(&room, "the newest message stays local").await.expect("sent");
+        archive(&cluster, shard.name.parse().unwrap()).await;
+    }
     let first = create(&cluster, store.path());
     let id = first.split_whitespace().next().unwrap();
     cluster.run("alice", 0, &["audit", "erase", &room, &erased.to_string(), "--ground", "GDPR 17"]);

@@ -13,6 +13,7 @@ mod access;
 mod antivirus;
 mod archive;
 mod archive_operations;
+mod archive_recovery;
 mod archive_residency;
 mod audit;
 mod audit_events;

@@ -19,6 +19,7 @@ use crate::{
 
 /// Builds a `hansard worker` command with the worker settings of a `hansard dev` cluster.
 pub fn worker(cluster: &Cluster, args: &[&str]) -> Command {
+    cluster.archiving.catch_up();
     let mut command = hansard();
     command.arg("worker").args(args).arg("--config").arg(cluster.data().join("dev/worker.toml"));
     command
@@ -145,13 +146,18 @@ async fn room_export_is_complete_or_reports_the_missing_room() {
 
 /// Returns an audit log client that authenticates with the named certificate.
 pub fn record_for(cluster: &Cluster, certificate: &str) -> Record {
+    record_at(cluster, certificate, 0, Duration::from_secs(10))
+}
+
+/// Like [`record_for`], at the site of the node with this index.
+pub fn record_at(cluster: &Cluster, certificate: &str, node: usize, retry_timeout: Duration) -> Record {
     let dev = cluster.data().join("dev");
     let file = |end: &str| dev.join(format!("{certificate}.{end}"));
     let config = RecordConfig {
-        nodes: vec![cluster.ready.nodes[0].rpc.clone()],
-        site: "boston".to_owned(),
+        nodes: vec![cluster.ready.nodes[node].rpc.clone()],
+        site: cluster.ready.nodes[node].site.clone(),
         tls: Some(TlsPaths::mutual(file("pem"), file("key"), dev.join("ca.pem"))),
-        retry_timeout: Duration::from_secs(10),
+        retry_timeout,
     };
     Record::new(config, Arc::new(TcpTransport)).unwrap()
 }

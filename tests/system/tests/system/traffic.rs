@@ -17,6 +17,7 @@ use crate::harness::Cluster;
 
 /// Connects an SDK client that knows every router.
 pub async fn client(cluster: &Cluster, subject: &str) -> Client {
+    cluster.archiving.catch_up();
     let routers = cluster.ready.routers.iter().map(|router| router.grpc.clone());
     let mut config = Config::new(routers, cluster.token(subject));
     config.connect_deadline = Duration::from_secs(60);

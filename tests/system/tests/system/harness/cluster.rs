@@ -13,7 +13,10 @@ use jsonwebtoken::{Algorithm, EncodingKey, Header};
 use serde::Deserialize;
 use serde_json::Value;
 
-use super::binary;
+use super::{
+    archiving::{self, Archiving},
+    binary,
+};
 
 /// The contents of the `--ready-file`.
 #[derive(Debug, Clone, Deserialize)]
@@ -79,8 +82,12 @@ pub struct Cluster {
     child: Option<Child>,
     dir: tempfile::TempDir,
     pub ready: Ready,
+    pub archiving: Archiving,
     args: Vec<String>,
 }
+
+/// The commands that read or change old messages.
+const HISTORY_COMMANDS: [&str; 6] = ["audit", "edit", "history", "react", "redact", "search"];
 
 /// Returns a command for the binary under test. Its nodes have short log segments, because preallocating those of
 /// production takes almost half of the CPU time of a cluster's start.
@@ -88,6 +95,7 @@ pub fn hansard() -> Command {
     let mut command = Command::new(binary());
     command.stdin(Stdio::null()).env_remove("HANSARD_ROUTER").env_remove("HANSARD_TOKEN");
     command.env("TEST_SHORT_SEGMENTS", "1");
+    archiving::pass_stores(&mut command);
     command
 }
 
@@ -128,8 +136,8 @@ impl Cluster {
         let dir = tempfile::Builder::new().prefix("hansard-system").tempdir().unwrap();
         prepare(&dir.path().join("data"));
         let args: Vec<String> = args.iter().map(|a| (*a).to_owned()).collect();
-        let (child, ready) = launch(command, dir.path(), &args);
-        Cluster { child: Some(child), dir, ready, args }
+        let (child, ready, archiving) = launch(command, dir.path(), &args);
+        Cluster { child: Some(child), dir, ready, archiving, args }
     }
 
     /// Spawns a process that removes the directory after the test process and the cluster have exited. This is needed
@@ -163,6 +171,9 @@ impl Cluster {
     }
 
     pub fn command(&self, who: &str, router: usize, args: &[&str]) -> Command {
+        if args.first().is_some_and(|name| HISTORY_COMMANDS.contains(name)) {
+            self.archiving.catch_up();
+        }
         let mut command = hansard();
         command
             .args(args)
@@ -231,9 +242,10 @@ impl Cluster {
     /// Stops the whole cluster gracefully, and starts it again with the same data.
     pub fn restart(&mut self) {
         self.stop();
-        let (child, ready) = launch(hansard(), self.dir.path(), &self.args);
+        let (child, ready, archiving) = launch(hansard(), self.dir.path(), &self.args);
         self.child = Some(child);
         self.ready = ready;
+        self.archiving = archiving;
     }
 
     /// Like [`Cluster::restart`], with new arguments that also apply to later restarts.
@@ -275,13 +287,12 @@ impl Drop for Cluster {
     }
 }
 
-fn launch(mut command: Command, dir: &Path, args: &[String]) -> (Child, Ready) {
+fn launch(mut command: Command, dir: &Path, args: &[String]) -> (Child, Ready, Archiving) {
     let ready_file = dir.join("ready.json");
     let _ = std::fs::remove_file(&ready_file);
     let log = std::fs::OpenOptions::new().create(true).append(true).open(dir.join("dev.log")).unwrap();
+    let is_archiving = archiving::enable(command.arg("dev").args(args), &dir.join("data"));
     let mut child = command
-        .arg("dev")
-        .args(args)
         .arg("--exit-with-parent")
         .arg("--data")
         .arg(dir.join("data"))
@@ -295,7 +306,9 @@ fn launch(mut command: Command, dir: &Path, args: &[String]) -> (Child, Ready) {
     let deadline = Instant::now() + Duration::from_secs(180);
     loop {
         if let Ok(text) = std::fs::read(&ready_file) {
-            return (child, serde_json::from_slice(&text).unwrap());
+            let ready = serde_json::from_slice(&text).unwrap();
+            let archiving = if is_archiving { Archiving::new(&dir.join("data"), &ready) } else { Archiving::default() };
+            return (child, ready, archiving);
         }
         let exited = child.try_wait().unwrap();
         if exited.is_some() || Instant::now() > deadline {

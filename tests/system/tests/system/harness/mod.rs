@@ -1,5 +1,6 @@
 //! The test harness: a cluster of real processes, user sessions over each protocol, and external servers.
 
+pub mod archiving;
 mod browser;
 mod clock;
 mod cluster;

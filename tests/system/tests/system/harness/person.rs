@@ -12,7 +12,10 @@ use hansard_proto::{
     },
 };
 
-use super::{Cluster, Conn, Over, request_id};
+use super::{Cluster, Conn, Over, archiving::Archiving, request_id};
+
+/// Parts of the names of the methods that read or change old messages.
+const HISTORY_METHODS: [&str; 7] = ["Audit", "Edit", "History", "React", "Redact", "Search", "Thread"];
 
 #[derive(Debug, Clone, PartialEq)]
 #[expect(clippy::large_enum_variant, reason = "a test holds few of them")]
@@ -27,6 +30,7 @@ pub struct Person {
     /// Frames that arrived while the test was waiting for a different frame.
     buffered: VecDeque<Down>,
     next_call: u64,
+    archiving: Archiving,
 }
 
 impl Person {
@@ -46,7 +50,8 @@ impl Person {
         let token = cluster.token(subject);
         let router = &cluster.ready.routers[router];
         let conn = Conn::open(over, router).await;
-        Person::hello(conn, token, cursors).await.expect("a session")
+        let person = Person::hello(conn, token, cursors).await.expect("a session");
+        Person { archiving: cluster.archiving.clone(), ..person }
     }
 
     /// Sends a hello on an open connection. The error describes why the session was refused.
@@ -54,7 +59,13 @@ impl Person {
         let cursors = cursors.iter().map(|(room, seq)| Cursor { room: (*room).to_owned(), after_seq: *seq }).collect();
         conn.send(Up::Hello(Hello { token, cursors, agent: "system-test/1".to_owned() })).await;
         match conn.recv().await? {
-            Down::Welcome(welcome) => Ok(Person { conn, id: welcome.person, buffered: VecDeque::new(), next_call: 1 }),
+            Down::Welcome(welcome) => Ok(Person {
+                conn,
+                id: welcome.person,
+                buffered: VecDeque::new(),
+                next_call: 1,
+                archiving: Archiving::default(),
+            }),
             Down::Reconnect(r) => Err(reason(&r.status.unwrap_or_default())),
             other => Err(format!("{other:?} instead of a welcome")),
         }
@@ -66,6 +77,9 @@ impl Person {
         Q: prost::Message + prost::Name,
         A: prost::Message + Default + prost::Name,
     {
+        if HISTORY_METHODS.iter().any(|part| method.contains(part)) {
+            self.archiving.catch_up();
+        }
         let id = self.next_call;
         self.next_call += 1;
         let body = Some(status::pack(request));
@@ -165,6 +179,7 @@ impl Person {
     }
 
     pub async fn follow(&mut self, room: &str, after_seq: u64) {
+        self.archiving.catch_up();
         self.conn
             .send(Up::Follow(Follow { room: room.to_owned(), after_seq, from_now: false, skip_joins: false }))
             .await;
