@@ -43,7 +43,7 @@ def check_data(hansard, folder):
         resume_workers(cluster)
 
 
-def resume_workers(cluster):
+def resume_workers(cluster, *drill_options):
     """Checks that exports, witnesses, watchers and backups resume from the state that the release wrote."""
     folder, evidence = cluster.folder, cluster.folder / "evidence"
     key = ("--cluster-key", folder / "backup/cluster.key")
@@ -53,7 +53,7 @@ def resume_workers(cluster):
     cluster.run("audit", "verify", evidence / "export", *(f"--known={evidence / name}" for name in ("keys", "witness", "watched")))
     for part in ("0/2", "1/2"):
         cluster.worker("backup", "create", "--store", folder / "backup/parts", "--part", part)
-    cluster.run("backup", "verify", "--store", folder / "backup/parts", "--scratch", folder, *key)
+    cluster.run("backup", "verify", "--store", folder / "backup/parts", "--scratch", folder, *key, *drill_options)
 
 
 def compare_responses(cluster, known, when):

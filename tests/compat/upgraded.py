@@ -3,8 +3,8 @@
 
     upgraded.py HANSARD [PART…]
 
-Each part starts from the recorded data in its own folder. Without names, all parts run. Those whose names start
-with `previous` use the data of release 1be1dfa, and the others that of 5bf2861.
+Each part starts from the recorded data in its own folder. Without names, all parts run. `archive`, and those whose
+names start with `previous`, use the data of release 1be1dfa, and the others that of 5bf2861.
 """
 
 import pathlib
@@ -12,13 +12,14 @@ import sys
 import tempfile
 import time
 
+import upgraded_archive
 import upgraded_features
 import upgraded_integrations
 import upgraded_lists
 import upgraded_offices
 import upgraded_previous
 
-MODULES = (upgraded_lists, upgraded_features, upgraded_offices, upgraded_integrations, upgraded_previous)
+MODULES = (upgraded_lists, upgraded_features, upgraded_offices, upgraded_integrations, upgraded_previous, upgraded_archive)
 PARTS = {part.__name__.removeprefix("check_"): part for module in MODULES for part in module.PARTS}
 
 
