@@ -84,8 +84,17 @@ class Benchmark:
     def token(self, cluster: Cluster, subject: str, *flags: str) -> str:
         return run(self.hansard, "token", "issue", f"--subject={subject}", f"--data={cluster.data}", *flags)[0].strip()
 
+    def trust_clocks(self) -> None:
+        """Accepts the jump of the clock, because request ids expire only by the trusted time."""
+        with self.main_cluster() as cluster:
+            requester, approver = (self.token(cluster, name, "--role=operator") for name in ("alice", "bea"))
+            self.call(cluster, approver, "room", "list")
+            request = json.loads(self.call(cluster, requester, "operator", "trust-clocks")[0])
+            self.call(cluster, approver, "operator", "approve", request["id"])
+
     def archive(self, is_measured: bool) -> Figures:
         """Archives the last period. The node makes a pass when it starts."""
+        self.trust_clocks()
         before, settings = size_of(self.store), ('archive = "on"', "history_store_is_redundant = true")
         with self.main_cluster(*(f"--node-setting={setting}" for setting in settings)) as cluster:
             started = time.monotonic()
