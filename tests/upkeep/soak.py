@@ -36,7 +36,7 @@ MAX_LOG_BYTES = (512 + 3 * 64) << 20
 MAX_BYTES_PER_MESSAGE = 2_000
 # The size of the state includes every write since the last flush.
 UNFLUSHED_BYTES = 32 * MB
-CACHES = "hansard_node_block_cache_bytes + hansard_node_write_buffer_bytes + hansard_node_log_cache_bytes"
+CACHES = " + ".join(f"hansard_node_{it}_bytes" for it in ("block_cache", "write_buffer", "log_cache", "archive_cache"))
 # The load generator, three nodes, the router, all workers and Prometheus share the machine.
 USERS_PER_CORE = 1_000
 RESTARTED = "node2"
@@ -268,7 +268,8 @@ class Soak:
         # Each user writes every 192 s. A tenth more users connect through sockets.
         allowed = self.options.users * 1.1 * seconds / 192 * MAX_BYTES_PER_MESSAGE + UNFLUSHED_BYTES
         for node, values in samples("hansard_node_state_bytes").items():
-            growth = min(values[-len(values) // 10 :]) - values[0]
+            # Archiving shrinks the state, so growth counts from its lowest point.
+            growth = min(values[-len(values) // 10 :]) - min(values[: -len(values) // 10])
             self.check(f"state of {node}", growth <= allowed, f"{values[0] / MB:.0f} MB, {growth / MB:+.0f} MB")
         for node, values in samples("hansard_node_log_bytes").items():
             self.check(f"log of {node}", values[-1] <= MAX_LOG_BYTES, f"{values[-1] / MB:.0f} MB")
