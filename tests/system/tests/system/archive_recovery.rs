@@ -144,7 +144,7 @@ async fn lost_office_is_recovered_although_it_has_recalled_and_archived_pages() 
     archive(cluster, ordinal).await;
     cluster.wait_applied();
 
-    // The office's own worker goes on archiving while the office is isolated.
+    // The office's own worker continues to archive while the office is isolated.
     let (data, scratch) = (cluster.data(), tempfile::tempdir().unwrap());
     let stores = STORES.map(|store| data.join(store).display().to_string()).join(",");
     let mut worker = hansard();

@@ -43,7 +43,7 @@ const EXEMPT: [&str; 4] = [
 
 /// A test continues if a call or a pass takes this long, because it may have broken its cluster on purpose.
 const PATIENCE: Duration = Duration::from_secs(10);
-/// After such a timeout, the cluster is left alone for this long.
+/// After such a timeout, no test waits for the cluster for this long.
 const PAUSE: Duration = Duration::from_secs(20);
 
 /// Adds entries until a shard's last row of leaf hashes is full, because its entries are not archived before that. The
