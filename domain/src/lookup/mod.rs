@@ -7,5 +7,6 @@ pub mod leaf;
 pub(crate) mod listing;
 pub(crate) mod mark;
 pub(crate) mod pages;
+pub(crate) mod read_ahead;
 pub mod record;
 pub(crate) mod selection;

@@ -44,6 +44,13 @@ impl RecordEntry {
         }
     }
 
+    pub(super) fn content_bytes(&self) -> usize {
+        match &self.body {
+            Body::Kept { content, .. } => content.bytes.len(),
+            Body::Erased(_) => 0,
+        }
+    }
+
     /// Whether members can still see the content.
     pub fn is_visible(&self) -> bool {
         !self.state.is_hidden() && matches!(self.body, Body::Kept { .. })
@@ -167,23 +174,30 @@ pub(super) fn load<R: Rows>(
             }
             Recorded::InRoom { room, seq } => {
                 let row = blocks.event(room, seq)?.expect("a logged entry exists in its room");
-                let state = match row.state.is_hidden() {
-                    false if blocks.is_edit_of_deleted(room, &row)? => ContentState::Redacted,
-                    _ => row.state,
-                };
-                RecordEntry { header: row.header(shard, room, seq), state, changed_by: row.changed_by, body: row.body }
+                in_room(rows, shard, (room, seq), row)?
             }
         };
-        bytes_left -= match &entry.body {
-            Body::Kept { content, .. } => content.bytes.len() as i64,
-            Body::Erased(_) => 0,
-        };
+        bytes_left -= entry.content_bytes() as i64;
         entries.push(entry);
         if bytes_left <= 0 {
             break;
         }
     }
     Ok(entries)
+}
+
+pub(super) fn in_room<R: Rows>(
+    rows: &R,
+    shard: ShardId,
+    (room, seq): (RoomId, u64),
+    row: EventRow,
+) -> Result<RecordEntry, R::Error> {
+    // Deleting a message also hides its edits and link previews, but does not update their rows.
+    let state = match row.target.filter(|_| row.kind.is_part_of_target() && !row.state.is_hidden()) {
+        Some(target) if pages::is_hidden(rows, room, target)? => ContentState::Redacted,
+        _ => row.state,
+    };
+    Ok(RecordEntry { header: row.header(shard, room, seq), state, changed_by: row.changed_by, body: row.body })
 }
 
 /// Returns the locations of up to `limit` entries, starting at the index `from`.
@@ -221,13 +235,6 @@ impl<R: Rows> Blocks<'_, R> {
         let row = find(&block);
         self.rooms.insert(room, block);
         Ok(row)
-    }
-
-    /// Whether `row` is an edit or a link preview of a deleted message. Deleting a message also hides those, but does
-    /// not update their rows.
-    fn is_edit_of_deleted(&self, room: RoomId, row: &EventRow) -> Result<bool, R::Error> {
-        let Some(target) = row.target.filter(|_| row.kind.is_part_of_target()) else { return Ok(false) };
-        pages::is_hidden(self.rows, room, target)
     }
 }
 

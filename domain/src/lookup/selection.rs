@@ -24,6 +24,19 @@ pub fn selected<R: Rows>(
     from: u64,
     limit_bytes: usize,
 ) -> Result<Vec<RecordEntry>, R::Error> {
+    match places(rows, shard, selectors, from)? {
+        Some(places) => load(rows, shard, places, limit_bytes),
+        None => record(rows, shard, from, MAX_PAGE, limit_bytes),
+    }
+}
+
+/// Returns the locations of the next selected entries, or `None` if the next entries are all needed.
+pub(super) fn places<R: Rows>(
+    rows: &R,
+    shard: ShardId,
+    selectors: &[Selector],
+    from: u64,
+) -> Result<Option<Vec<Recorded>>, R::Error> {
     let mut page = Page { rows, from, end: record_size(rows)?, found: BTreeMap::new() };
     for selector in selectors {
         match *selector {
@@ -38,7 +51,7 @@ pub fn selected<R: Rows>(
     }
     let is_short = page.end.saturating_sub(from) <= selectors.len() as u64;
     if selectors.is_empty() || is_short || !entry_index::is_entry_index_complete(rows)? {
-        return record(rows, shard, from, MAX_PAGE, limit_bytes);
+        return Ok(None);
     }
     selectors.iter().try_for_each(|selector| page.add(*selector))?;
     page.found.entry(page.end - 1).or_default();
@@ -49,7 +62,7 @@ pub fn selected<R: Rows>(
             None => places.extend(locations(rows, index, 1)?),
         }
     }
-    load(rows, shard, places, limit_bytes)
+    Ok(Some(places))
 }
 
 /// Returns the first number in `low..high` that is not before the one that is searched for, or `high`.

@@ -3,6 +3,7 @@
 mod costs;
 mod fixture;
 mod random;
+mod reads;
 mod request_ids;
 
 use super::golden::{ARCHIVE_REFUSALS, golden, refusal_lines, rows_of};

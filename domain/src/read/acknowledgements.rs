@@ -83,6 +83,21 @@ pub fn unacknowledged<R: Rows>(
     before: Option<(i64, RoomId)>,
     limit: usize,
 ) -> Result<Listing<RequestView>, R::Error> {
+    let load = |room, head, sight: &VisibleRanges, seq, request| {
+        let entry = current::readable(rows, room, sight, seq)?.filter(|entry| entry.actor != person);
+        Ok(entry.map(|entry| (entry.content.len(), RequestView { room, head, entry, request, own: None })))
+    };
+    unconfirmed(rows, person, (before, limit), load)
+}
+
+/// Lists the requests that a user has not confirmed. `load` gets a request's room, its head, what the user sees of it,
+/// and the message's seq. It returns an item with its size in bytes, or skips the request.
+pub(super) fn unconfirmed<R: Rows, T>(
+    rows: &R,
+    person: PersonId,
+    page: (Option<(i64, RoomId)>, usize),
+    load: impl Fn(RoomId, u64, &VisibleRanges, u64, AckRequest) -> Result<Option<(usize, T)>, R::Error>,
+) -> Result<Listing<T>, R::Error> {
     // Every sync reads this list, and most shards and rooms have no requests.
     if !has_requests(rows, &[])? {
         return Ok(Listing { items: Vec::new(), more: false });
@@ -96,10 +111,9 @@ pub fn unacknowledged<R: Rows>(
         let Some((state, member)) = inside else { return Ok(open) };
         let sight = VisibleRanges::from(&member);
         for (seq, request) in newest(rows, room, &sight, u64::MAX, MAX_SCANNED_REQUESTS)? {
-            if confirmation(rows, room, seq, person)?.is_none()
-                && let Some(entry) = current::readable(rows, room, &sight, seq)?.filter(|entry| entry.actor != person)
-            {
-                open.push((request.requested_us, RequestView { room, head: state.head, entry, request, own: None }));
+            if confirmation(rows, room, seq, person)?.is_none() {
+                let requested_us = request.requested_us;
+                open.extend(load(room, state.head, &sight, seq, request)?.map(|item| (requested_us, item)));
             }
         }
         Ok(open)
@@ -110,10 +124,7 @@ pub fn unacknowledged<R: Rows>(
         room_wide: &[Table::AckRequest],
         exact_times: true,
     };
-    newest_first::page(rows, (sources, person), (before, limit), of_room, |_, view| {
-        let bytes = view.entry.content.len();
-        Ok(Some((view, bytes)))
-    })
+    newest_first::page(rows, (sources, person), page, of_room, |_, (bytes, item)| Ok(Some((item, bytes))))
 }
 
 /// Lists the users who have and have not confirmed a message. Only its author and the room's owners may do so.

@@ -16,6 +16,7 @@ use crate::model::entry::{Entry, Gap, GapReason};
 use crate::model::member::Member;
 use crate::model::visible_ranges::VisibleRanges;
 use crate::rules::authorize::non_member_refusal;
+use crate::store::pages::{Object, Page as ArchivedPage, PageKind};
 use crate::store::rows::Rows;
 
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -86,6 +87,40 @@ pub fn history<R: Rows>(
     }
     page.ended = !member.is_current() && page.to >= head;
     Ok(Ok(page))
+}
+
+/// Returns the archived pages with the entries that [`history`] reads first, so that they can be fetched together.
+pub fn archived_pages<R: Rows>(
+    rows: &R,
+    person: PersonId,
+    id: RoomId,
+    request: &HistoryRequest,
+) -> Result<Vec<(ArchivedPage, Object)>, R::Error> {
+    let (first, count) = (request.after.saturating_add(1), request.limit.clamp(1, MAX_PAGE) as u64);
+    let mut found = Vec::new();
+    if request.from_now || pages::next(rows, PageKind::Room(id), first)?.is_none() {
+        return Ok(found);
+    }
+    let (Some(room), Some(member)) = (super::room(rows, id)?, super::member(rows, id, person)?) else {
+        return Ok(found);
+    };
+    let head = member.visible_head(room.head);
+    let (from, to) = match request.before.checked_sub(1).map(|last| last.min(head)) {
+        Some(last) => (first.max(last.saturating_sub(count - 1)), last),
+        None => (first, head.min(first.saturating_add(count - 1))),
+    };
+    for Span { mut from, to, .. } in spans(&member, from, to).into_iter().filter(|span| span.shown) {
+        while from <= to
+            && let Some(page) = pages::next(rows, PageKind::Room(id), from)?.filter(|page| page.first <= to)
+        {
+            found.extend(pages::object(rows, page.object)?.map(|object| (page, object)));
+            from = page.id.last + 1;
+        }
+    }
+    if request.before > 0 {
+        found.reverse();
+    }
+    Ok(found)
 }
 
 /// A range of seqs that are either all visible or all hidden.

@@ -5,13 +5,15 @@ use crate::base::ids::{PersonId, RoomId, ShardId};
 use crate::base::kind::Kind;
 use crate::limits::{MAX_PAGE, MAX_PAGE_BYTES};
 use crate::lookup::events::event;
-use crate::lookup::record::{RecordEntry, record};
+use crate::lookup::record::{RecordEntry, record, record_size};
+use crate::lookup::{leaf, pages};
 use crate::model::content::Content;
 use crate::model::entry::Entry;
 use crate::model::link_preview::{LinkPreview, PreviewRow, links};
 use crate::model::row::Row;
 use crate::model::visible_ranges::VisibleRanges;
 use crate::store::keys;
+use crate::store::pages::PageKind;
 use crate::store::rows::{Rows, Table, expect_intact};
 
 /// The bytes of previews after which a page's older messages get none. It covers over a hundred ordinary previews.
@@ -99,6 +101,11 @@ pub fn new_links<R: Rows>(
     since_us: i64,
     limit: usize,
 ) -> Result<(Vec<NewLinks>, u64), R::Error> {
+    // After a change of leader, the search begins far back, and must not fetch history that it would ignore.
+    let from = match pages::next(rows, PageKind::Record, from)? {
+        Some(_) => from.max(leaf::first_since(rows, shard, record_size(rows)?, since_us)?),
+        None => from,
+    };
     let (mut found, mut next) = (Vec::new(), from);
     for entry in record(rows, shard, from, MAX_PAGE, MAX_PAGE_BYTES)? {
         if found.len() >= limit {

@@ -153,7 +153,7 @@ impl<R: Rows> Rows for Merged<'_, R> {
 }
 
 /// Only the local rows, for a reader that accounts for the pages itself.
-pub(crate) struct Local<'a, R>(pub(crate) &'a R);
+pub struct Local<'a, R>(pub &'a R);
 
 impl<R: Rows> Rows for Local<'_, R> {
     type Error = R::Error;

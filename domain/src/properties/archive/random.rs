@@ -295,6 +295,7 @@ fn local_reads<R: Rows>(rows: &R) -> Result<String, R::Error> {
     let mut all = format!("{:?}", (read::root_at(rows, SHARD, size)?, read::current_members(rows, ROOM)?));
     for user in (0..PEOPLE).map(someone) {
         all += &format!("{:?}", read::list_rooms(rows, user, RoomFilter::Joined, None, 100)?);
+        read::list_versions(rows, user)?;
         all += &format!("{:?}", read::unread_all(rows, user, None, 100)?);
         all += &format!("{:?}", read::unread_summary(rows, user)?.rooms);
         all += &format!("{:?}", read::members(rows, user, ROOM, None, 100)?);
