@@ -42,6 +42,9 @@ const CATCH_UP_COMMIT_DELAY: Duration = Duration::from_secs(5);
 /// The maximum lag at which the index counts as caught up.
 const MAX_LAG_US: i64 = 10_000_000;
 
+/// Results are marked as incomplete beyond this lag.
+const INCOMPLETE_LAG_US: i64 = 60_000_000;
+
 /// How often progress is committed when the new entries have no searchable text.
 const PROGRESS_COMMIT_INTERVAL: Duration = Duration::from_secs(60);
 
@@ -285,6 +288,11 @@ impl Index {
         let progress = self.progress();
         let all = progress.added_us.keys().map(|shard| progress.searched_us.get(shard).copied().unwrap_or(0));
         all.min().unwrap_or(0)
+    }
+
+    /// Whether a shard's searchable entries end long before `now_us`, as they do during a rebuild.
+    pub(crate) fn is_far_behind(&self, shard: ShardId, now_us: i64) -> bool {
+        now_us - self.progress().searched_us.get(&shard).copied().unwrap_or(0) > INCOMPLETE_LAG_US
     }
 
     /// Purges the words of deleted documents if the oldest deletion is old enough.

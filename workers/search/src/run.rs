@@ -86,7 +86,7 @@ async fn follow(
     let index = Arc::new(block_in_place(|| Index::open_for(folder, &cluster, followed))?);
     shards.iter().for_each(|shard| index.track(*shard));
     let indexer = Indexer { name: full_name.clone(), part, index: index.clone(), clock: clock.clone() };
-    let service = Arc::new(SearchService::new(record.clone(), part, index.clone()));
+    let service = Arc::new(SearchService::new(record.clone(), part, index.clone(), clock.clone()));
     let committing = async {
         let (mut commit_timer, mut purge_timer) = (interval(COMMIT_CHECK_INTERVAL), interval(PURGE_CHECK_INTERVAL));
         loop {

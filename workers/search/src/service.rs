@@ -13,7 +13,7 @@ use hansard_proto::convert::{bytes, id_of_bytes};
 use hansard_proto::rpc::Status;
 use hansard_proto::{reason, status};
 use hansard_record::{Record, RecordError, SearchHandler};
-use hansard_runtime::panics;
+use hansard_runtime::{Clock, panics};
 use tokio::sync::{Notify, Semaphore};
 use tokio::task::block_in_place;
 use tonic::Code;
@@ -71,17 +71,19 @@ pub(crate) struct SearchService {
     pub(crate) record: Record,
     part: Part,
     pub(crate) index: Arc<Index>,
+    clock: Arc<dyn Clock>,
     permits: Arc<Semaphore>,
     /// Notified when a query fails. The index must then be reopened, which checks it for damage.
     pub(crate) index_failed: Notify,
 }
 
 impl SearchService {
-    pub(crate) fn new(record: Record, part: Part, index: Arc<Index>) -> Self {
+    pub(crate) fn new(record: Record, part: Part, index: Arc<Index>, clock: Arc<dyn Clock>) -> Self {
         Self {
             record,
             part,
             index,
+            clock,
             permits: Arc::new(Semaphore::new(MAX_CONCURRENT_QUERIES)),
             index_failed: Notify::new(),
         }
@@ -161,9 +163,11 @@ impl SearchHandler for SearchService {
         let searched_us = self.index.searched_us();
         let mut unreachable = Unreachable { shards: BTreeSet::new(), is_allowed: audit_access.is_none() };
         let shards = if shards.is_empty() { self.all_shards().await? } else { shards };
+        let now_us = self.clock.now_us();
+        let lagging: BTreeSet<_> = shards.iter().copied().filter(|id| self.index.is_far_behind(*id, now_us)).collect();
         // The web client sends such a query at each sign-in, to learn whether search is available.
         if !query.is_audit && self.index.is_before_all_texts(&query) {
-            return Ok(wire::Found { searched_us, ..Default::default() });
+            return Ok(wire::Found { searched_us, incomplete: !lagging.is_empty(), ..Default::default() });
         }
         let reads = shards
             .into_iter()
@@ -200,8 +204,8 @@ impl SearchHandler for SearchService {
             }
         }
         let next = query.after.map(|place| place.encode().into()).unwrap_or_default();
-        let (in_scope, incomplete) = (audit_access.is_some(), !unreachable.shards.is_empty());
-        Ok(wire::Found { messages, next, searched_us, in_scope, incomplete })
+        let incomplete = !unreachable.shards.is_empty() || shards.values().any(|shard| lagging.contains(shard));
+        Ok(wire::Found { messages, next, searched_us, in_scope: audit_access.is_some(), incomplete })
     }
 }
 

@@ -337,8 +337,10 @@ fn searchable_up_to_time_advances_only_after_commit() {
     assert_eq!((index.next(SHARD), index.next(ShardId::META), index.searched_us()), (0, 0, 0));
     index.on_caught_up(ShardId::META, 9_000_000);
     assert_eq!(index.searched_us(), 0, "one shard has not reported yet");
+    assert!(index.is_far_behind(SHARD, 70_000_000));
     index.on_caught_up(SHARD, 7_000_000);
     assert_eq!(index.searched_us(), 6_000_000);
+    assert_eq!([7_000_000, 70_000_000].map(|now_us| index.is_far_behind(SHARD, now_us)), [false, true]);
     record.post(OPS, ANN, "hello");
     record.entries[0].header.time_us = 8_000_000;
     index.add(SHARD, &record.entries).unwrap();
