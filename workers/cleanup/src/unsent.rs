@@ -74,11 +74,20 @@ pub(super) async fn sweep(files: &Files, messages: &impl Messages, now_s: i64) -
     for upload in unsent.into_iter().chain(set_aside.into_iter().filter(|upload| !is_held(upload))) {
         candidates.entry(upload.uploader).or_default().push(upload);
     }
+    let mut result = Ok(());
     for (uploader, candidates) in candidates {
         let ids: Vec<FileId> = candidates.iter().map(|upload| FileId::from_bytes(upload.file)).collect();
         let mut sent = BTreeSet::new();
         let queried_ids = if bug::is(Bug::NoteDeletesFile) { &[] } else { &ids[..] };
-        for message in messages.sent(PersonId::from_bytes(uploader), queried_ids).await? {
+        // One user's messages may be in an unavailable history store. Their files then wait for the next sweep.
+        let found = match messages.sent(PersonId::from_bytes(uploader), queried_ids).await {
+            Ok(found) => found,
+            Err(error) => {
+                result = Err(error.into());
+                continue;
+            }
+        };
+        for message in found {
             let ids = || message.files.iter().map(|file| *file.as_bytes());
             files.keep(message.room.as_bytes(), message.seq, &uploader, message.was_held, ids()).await?;
             sent.extend(ids());
@@ -91,7 +100,7 @@ pub(super) async fn sweep(files: &Files, messages: &impl Messages, now_s: i64) -
             }
         }
     }
-    Ok(())
+    result
 }
 
 #[cfg(test)]

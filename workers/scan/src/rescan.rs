@@ -58,11 +58,11 @@ async fn round(file_scanner: &FileScanner, part: Part, since_us: i64) -> Result<
 }
 
 /// Returns the index of the first entry at or after `since_us`. Uses binary search, since times increase with the
-/// index.
+/// index. The search begins at the end, so that it needs no archived history.
 async fn first_since(record: &Record, shard: ShardId, end: u64, since_us: i64) -> Result<u64, RecordError> {
     let (mut low, mut high) = (0, end);
     while low < high {
-        let middle = low + (high - low) / 2;
+        let middle = (low + (high - low) / 2).max(high.saturating_sub((end - high).max(1)));
         let entries = record.follow(shard, middle).next().await?;
         match entries.first() {
             Some(entry) if entry.header.time_us < since_us => low = middle + 1,
