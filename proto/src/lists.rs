@@ -34,6 +34,7 @@ pub trait List: Unary {
     fn paging(&self) -> (i32, &str);
     /// Returns a copy of the request for another page. `size` is capped at the maximum page size.
     fn with_paging(&self, size: usize, token: &str) -> Self;
+    fn is_incomplete(response: &Self::Response) -> bool;
     fn page(response: Self::Response) -> Page<Self::Item>;
     fn response(page: Page<Self::Item>, incomplete: bool) -> Self::Response;
 }
@@ -59,6 +60,10 @@ macro_rules! list {
                 let mut request = self.clone();
                 (request.page_size, request.page_token) = (size.min(MAX_PAGE) as i32, token.to_owned());
                 request
+            }
+
+            fn is_incomplete(response: &Self::Response) -> bool {
+                response.incomplete
             }
 
             fn page(response: Self::Response) -> Page<Self::Item> {
@@ -111,7 +116,10 @@ pub fn read_shards<M: List, E>(
             }
         }
         Order::NewestFirst(position) => {
-            responses.push(M::response(read_newest(requests, limit.clamp(1, MAX_PAGE), position, read)?, false));
+            let mut incomplete = false;
+            let read = |shard, request| read(shard, request).inspect(|found| incomplete |= M::is_incomplete(found));
+            let page = read_newest(requests, limit.clamp(1, MAX_PAGE), position, read)?;
+            responses.push(M::response(page, incomplete));
             responses.resize_with(requests.len(), Default::default);
         }
     }

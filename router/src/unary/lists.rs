@@ -35,6 +35,8 @@ trait Source: Sync {
     fn by_node(&self, requests: Requests, limit: usize) -> BoxFuture<'_, Result<Vec<ShardReply>, Fault>>;
     /// Makes one call per shard, with retries. Yields the responses in request order.
     fn by_shard(&self, requests: Requests) -> BoxStream<'_, Result<Bytes, Fault>>;
+    /// Records that a shard has left out items.
+    fn note_incomplete(&self) {}
 }
 
 struct Nodes<'a> {
@@ -74,6 +76,12 @@ impl Source for Nodes<'_> {
     fn by_shard(&self, requests: Requests) -> BoxStream<'_, Result<Bytes, Fault>> {
         let reads = stream::iter(requests).map(move |(target, request)| self.read(target, request));
         reads.buffered(CONCURRENT_SHARDS).boxed()
+    }
+
+    fn note_incomplete(&self) {
+        if let Some(incomplete) = self.incomplete {
+            incomplete.store(true, Ordering::Relaxed);
+        }
     }
 }
 
@@ -152,6 +160,9 @@ async fn read_page<M: List>(source: &dyn Source, request: &M) -> Result<Page<M::
             let encoded = encode(request);
             let requests = (0..source.leaders().len()).map(|shard| (Target::Ordinal(shard), encoded.clone())).collect();
             let responses: Vec<M::Response> = decode_all(gather(source, requests, size).await?)?;
+            if responses.iter().any(M::is_incomplete) {
+                source.note_incomplete();
+            }
             Ok(merge(responses.into_iter().map(M::page).collect(), size, position))
         }
     }
