@@ -3,6 +3,7 @@
 //! A timer stays in the rows until its work is committed, so any failure is retried in the next round.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::ops::ControlFlow;
 use std::time::Duration;
 
 use futures_util::stream::{self, FuturesUnordered, StreamExt, TryStreamExt};
@@ -47,13 +48,9 @@ async fn round(node: &Node, shard: ShardHandle) -> ShardId {
     for timer in due_timers(&shard.rows(), node.member.seams.clock.now_us(), MAX_PER_ROUND).unwrap_or_default() {
         rooms.entry(timer.room).or_default().push(timer);
     }
-    let work = stream::iter(rooms.into_values()).map(Ok).try_for_each_concurrent(ROOM_CONCURRENCY, |timers| async {
-        match fire(node, &shard, timers).await {
-            // Only this room waits for the history store.
-            Err(ProposeError::HistoryUnavailable { .. }) => Ok(()),
-            result => result,
-        }
-    });
+    let work = stream::iter(rooms.into_values())
+        .map(Ok)
+        .try_for_each_concurrent(ROOM_CONCURRENCY, |timers| fire_all(node, &shard, timers));
     if let Err(error) = work.await {
         tracing::debug!(shard = %shard.id(), %error, "failed to run timers; retrying");
     }
@@ -61,24 +58,34 @@ async fn round(node: &Node, shard: ShardHandle) -> ShardId {
 }
 
 /// Runs the due timers of one room.
-async fn fire(node: &Node, shard: &ShardHandle, timers: Vec<Timer>) -> Result<(), ProposeError> {
+async fn fire_all(node: &Node, shard: &ShardHandle, timers: Vec<Timer>) -> Result<(), ProposeError> {
     for timer in timers {
-        if timer.task == Task::Remind {
-            shard.remind_to_acknowledge(timer, |person| notify(node, person, timer.room, OwnState::Saved)).await?;
-            continue;
+        match fire(node, shard, timer).await {
+            // Only this timer waits for the history stores.
+            Ok(ControlFlow::Continue(())) | Err(ProposeError::HistoryUnavailable { .. }) => {}
+            Ok(ControlFlow::Break(())) => break,
+            Err(error) => return Err(error),
         }
-        let Some(message) = send_request(&shard.rows(), timer.room, timer.seq).map_err(unreadable)? else { continue };
+    }
+    Ok(())
+}
+
+/// Runs a timer, and returns whether the room's later timers may run.
+async fn fire(node: &Node, shard: &ShardHandle, timer: Timer) -> Result<ControlFlow<()>, ProposeError> {
+    if timer.task == Task::Remind {
+        shard.remind_to_acknowledge(timer, |person| notify(node, person, timer.room, OwnState::Saved)).await?;
+    } else if let Some(message) = send_request(&shard.rows(), timer.room, timer.seq).map_err(unreadable)? {
         let author = message.author;
         let refusal = match send(node, shard, message).await {
             Ok(Outcome::Committed { .. }) => None,
-            Ok(Outcome::Refused(Refusal::PolicyChanged | Refusal::RoomClosed)) => break,
+            Ok(Outcome::Refused(Refusal::PolicyChanged | Refusal::RoomClosed)) => return Ok(ControlFlow::Break(())),
             Ok(Outcome::Refused(refusal)) | Err(ProposeError::RefusedWithNote { refusal, .. }) => Some(refusal),
             Err(error) => return Err(error),
         };
         shard.settle_scheduled(timer, author, refusal).await?;
         notify(node, author, timer.room, OwnState::Scheduled);
     }
-    Ok(())
+    Ok(ControlFlow::Continue(()))
 }
 
 /// Sends a scheduled message as if its author sent it now, so that revocations, the spam throttle and the policy apply.

@@ -3,9 +3,10 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
 use bytes::Bytes;
+use futures_util::FutureExt;
 use futures_util::future::{BoxFuture, join_all};
 use hansard_domain::archive::{Location, Object, ObjectId, Page, PageId, PageKey, PageKind, PageRows};
-use hansard_domain::{ShardId, Table};
+use hansard_domain::{PersonId, ShardId, Table};
 
 use super::*;
 
@@ -16,6 +17,7 @@ const LATENCY: Duration = Duration::from_millis(20);
 #[derive(Debug, Default)]
 struct SlowStore {
     is_down: AtomicBool,
+    hangs: AtomicBool,
 }
 
 impl HistoryStore for SlowStore {
@@ -26,6 +28,9 @@ impl HistoryStore for SlowStore {
     fn fetch<'a>(&'a self, page: &'a PageAddress) -> BoxFuture<'a, Result<Bytes, FetchError>> {
         Box::pin(async {
             tokio::time::sleep(LATENCY).await;
+            while self.hangs.load(Ordering::Relaxed) {
+                tokio::time::sleep(LATENCY).await;
+            }
             match self.is_down.load(Ordering::Relaxed) {
                 true => Err(FetchError("down".to_owned())),
                 false => Ok(rows(page.offset).bytes().clone()),
@@ -66,7 +71,7 @@ fn located(number: u64) -> (Page, Object) {
 
 async fn get(cache: &Arc<PageCache>, number: u64) -> Option<PageRows> {
     let (page, object) = located(number);
-    cache.get(SHARD, &page, &object).await
+    cache.get(SHARD, Consumer::User, &page, &object).await
 }
 
 fn cache(capacity_bytes: usize) -> (Arc<PageCache>, Arc<SlowStore>) {
@@ -112,14 +117,66 @@ async fn failed_fetch_is_repeated_only_after_a_delay() {
 async fn rows_of_another_page_are_refused() {
     let ((cache, _), (mut page, object)) = (cache(1 << 20), located(1));
     page.location.offset = 2;
-    assert_eq!((cache.get(SHARD, &page, &object).await, cache.bytes()), (None, 0));
+    assert_eq!((cache.get(SHARD, Consumer::User, &page, &object).await, cache.bytes()), (None, 0));
 }
 
 #[tokio::test(start_paused = true)]
 async fn read_that_cannot_wait_fails_and_its_retry_finds_the_page() {
     let ((cache, _), (page, object)) = (cache(1 << 20), located(1));
-    let source = cache.source(SHARD, |_| {});
+    let source = cache.source(SHARD, Consumer::User, |_| {});
     assert_eq!(source.page(&page, &object), None);
     tokio::time::sleep(2 * LATENCY).await;
     assert_eq!(source.page(&page, &object), Some(rows(1)));
+}
+
+#[tokio::test(start_paused = true)]
+async fn no_read_waits_for_a_store_that_hangs_until_it_responds_again() {
+    let (cache, store) = cache(1 << 20);
+    store.hangs.store(true, Ordering::Relaxed);
+    assert!(tokio::time::timeout(cache::HANGS_AFTER + LATENCY, get(&cache, 1)).await.is_err());
+    for number in [1, 2] {
+        assert_eq!(get(&cache, number).now_or_never(), Some(None));
+    }
+    assert!(cache.is_failing());
+    store.hangs.store(false, Ordering::Relaxed);
+    tokio::time::sleep(2 * LATENCY).await;
+    assert_eq!((get(&cache, 3).await, cache.is_failing()), (Some(rows(3)), false));
+}
+
+// Promise resources-are-bounded.
+#[tokio::test(start_paused = true)]
+async fn feeds_take_at_most_half_of_a_full_cache_and_wait_for_their_fetches() {
+    let (measured, _) = cache(usize::MAX);
+    get(&measured, 0).await;
+    let (cache, _) = cache(16 * measured.bytes());
+    for number in 0..16 {
+        get(&cache, number).await;
+    }
+    let mut reservation = cache.reserve();
+    reservation.renew();
+    let pages = Vec::from_iter((100..300).map(located));
+    let read = join_all(pages.iter().map(|(page, object)| cache.get(SHARD, Consumer::Feed, page, object))).await;
+    assert_eq!((read.iter().flatten().count(), cache.bytes()), (200, 10 * measured.bytes()));
+    for number in 8..16 {
+        assert_eq!(get(&cache, number).now_or_never(), Some(Some(rows(number))));
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn prefetched_pages_arrive_together() {
+    let ((cache, _), started) = (cache(1 << 20), tokio::time::Instant::now());
+    cache.prefetch(SHARD, &Vec::from_iter((0..10).map(located)));
+    for number in 0..10 {
+        assert_eq!(get(&cache, number).await, Some(rows(number)));
+    }
+    assert_eq!((started.elapsed(), cache.fetch_counts()), (LATENCY, (10, 0)));
+}
+
+#[test]
+fn recalls_are_limited_for_each_user() {
+    let now = tokio::time::Instant::now();
+    let (limit, [ann, ben]) = (recall_limit::RecallLimit::default(), [1, 2].map(|id| PersonId::from_bytes([id; 16])));
+    assert!((0..recall_limit::BURST_PAGES).all(|_| limit.admits(ann, now)));
+    assert_eq!((limit.admits(ben, now), limit.admits(ann, now)), (true, false));
+    assert!(limit.admits(ann, now + Duration::from_secs(1)));
 }

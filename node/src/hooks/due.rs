@@ -24,6 +24,9 @@ const MAX_LISTED: usize = 256;
 /// The age up to which the sender of an undelivered command is notified, in microseconds.
 const NOTICE_AGE_US: i64 = 5 * 60 * 1_000_000;
 
+/// The delay before a webhook whose next entries are archived is examined again, in microseconds.
+const ARCHIVE_DELAY_US: i64 = 200_000;
+
 /// A webhook's room and id.
 pub(crate) type HookKey = (RoomId, PersonId);
 
@@ -139,8 +142,12 @@ async fn survey(
         let (access, handle) = (HookAccess::new(member, deferrals)?, shard.clone());
         let examine = move |rows: &ShardRows| {
             let hooks = read::hooks::outbound(rows, after, CHUNK)?;
+            let without_waiting = handle.rows_without_waiting();
             for hook in &hooks {
-                survey.add(&handle, rows, &access, hook)?;
+                match survey.add(&handle, &without_waiting, &access, hook) {
+                    Err(StoreError::NeedsPage(_)) => survey.repeat_at(access.now_us + ARCHIVE_DELAY_US),
+                    added => added?,
+                }
                 if survey.listed() >= MAX_LISTED {
                     survey.response.next = Some(key(hook));
                     return Ok((survey, None));
@@ -148,10 +155,14 @@ async fn survey(
             }
             let next = hooks.last().filter(|_| hooks.len() == CHUNK).map(|last| (last.room, last.id));
             let lists_links = next.is_none() && max_links > 0 && !access.is_confined(handle.id());
-            if lists_links
-                && handle.take_due_links(rows, max_links.min(MAX_LISTED), &mut survey.response, &mut survey.fetches)?
-            {
-                survey.repeat_at(access.now_us);
+            if lists_links {
+                match handle.take_due_links(rows, max_links.min(MAX_LISTED), &mut survey.response, &mut survey.fetches)
+                {
+                    Ok(true) => survey.repeat_at(access.now_us),
+                    Ok(false) => {}
+                    Err(StoreError::NeedsPage(_)) => survey.repeat_at(access.now_us + ARCHIVE_DELAY_US),
+                    Err(error) => return Err(error),
+                }
             }
             Ok((survey, next))
         };
@@ -219,10 +230,15 @@ pub(crate) fn summary(shard: &ShardHandle, access: &HookAccess) -> Result<Summar
         for hook in &hooks {
             let state = access.state(&rows, hook)?;
             *summary.states.entry(state).or_default() += 1;
-            if delivers(state)
-                && hook.is_ready(access.now_us, None)
-                && let Backlog::Events { since_us } = backlog(shard, &rows, hook)?
-            {
+            if !delivers(state) || !hook.is_ready(access.now_us, None) {
+                continue;
+            }
+            // The node's count of failed fetches reports a webhook that waits for a history store.
+            let backlog = match backlog(shard, &rows, hook) {
+                Err(StoreError::NeedsPage(_)) => continue,
+                backlog => backlog?,
+            };
+            if let Backlog::Events { since_us } = backlog {
                 // If a claimable webhook seems to become ready later, a wrong clock has set that time.
                 let ready_us = if hook.ready_us() > access.now_us { 0 } else { hook.ready_us() };
                 summary.waiting_us = summary.waiting_us.max(access.now_us - since_us.max(ready_us));

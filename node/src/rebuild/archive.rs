@@ -8,7 +8,7 @@ use hansard_domain::archive::{self, ArchiveChange, Page, PageId};
 use hansard_storage::{ShardRows, ShardStore, StoreError};
 
 use super::{Rebuild, RebuildError};
-use crate::archive::{FetchError, PageAddress};
+use crate::archive::{Consumer, FetchError, PageAddress};
 
 const PAGES_PER_READ: usize = 10_000;
 
@@ -67,12 +67,12 @@ impl Rebuild {
 
     /// Returns a shard's rows, including the archived ones. A read blocks while it fetches a page.
     pub(super) fn rows_with_archive(&self, store: &ShardStore) -> ShardRows {
-        store.rows().with_pages(self.pages.source(store.id(), |fetch| fetch.block(None)))
+        store.rows().with_pages(self.pages.source(store.id(), Consumer::User, |fetch| fetch.block(None)))
     }
 
     /// Fetches pages, and returns the changes that recall them.
     pub(super) fn recalls(&self, store: &ShardStore, ids: BTreeSet<PageId>) -> Result<Vec<ArchiveChange>, StoreError> {
-        let source = self.pages.source(store.id(), |fetch| fetch.block(None));
+        let source = self.pages.source(store.id(), Consumer::User, |fetch| fetch.block(None));
         let recall = |id| {
             let located = archive::locate(&store.rows(), id)?;
             let rows = located.and_then(|(page, object)| source.page(&page, &object));

@@ -196,8 +196,12 @@ impl ShardHandle {
     /// a retry continues with the remaining pages.
     async fn recall_and_repeat(&self, item: Permitted) -> Result<Outcome, ProposeError> {
         let until = Instant::now() + MAX_WAIT;
+        let is_bulk_work = item.actor == PersonId::SYSTEM
+            || item.rule == RuleId::OperatorsImport.number()
+            || matches!(item.action, Action::Erase { .. } | Action::JudgeFile { .. });
+        let limited_user = Some(item.actor).filter(|_| !is_bulk_work);
         while let Some(page) = self.progress().needed_page(item.request).filter(|_| Instant::now() < until) {
-            self.recall(page).await?;
+            self.recall_for(limited_user, page).await?;
             match self.proposals.propose(item.clone(), self.timeout()).await? {
                 Outcome::Refused(Refusal::HistoryUnavailable) => {}
                 outcome => return Ok(outcome),
@@ -208,7 +212,15 @@ impl ShardHandle {
 
     /// Brings a page back as ordinary rows, unless that has already happened.
     pub(super) async fn recall(&self, page: PageId) -> Result<(), ProposeError> {
+        self.recall_for(None, page).await
+    }
+
+    /// Like [`ShardHandle::recall`], and counts against the limit of `user`.
+    async fn recall_for(&self, user: Option<PersonId>, page: PageId) -> Result<(), ProposeError> {
         let Some(rows) = self.load_page(page).await? else { return Ok(()) };
+        if user.is_some_and(|user| !self.inner.pages.recall_limit.admits(user, Instant::now())) {
+            return Err(ProposeError::HistoryUnavailable { fetching: None });
+        }
         let hash = rows.hash();
         self.propose_archive_change(&ArchiveChange::Recall { rows }).await?;
         self.inner.pages.cache.remove(&hash);

@@ -44,6 +44,7 @@ pub(crate) use policy::exclusions::excluded_members;
 pub(crate) use policy::rules::Rules;
 pub(crate) use refusals::SWEEP_PERIOD;
 pub use replica::leadership::Leadership;
+pub(crate) use replica::log_reader::LogReader;
 pub(crate) use replica::names::name_of;
 pub use replica::{Replica, ReplicaStatus};
 pub use request::{ProposeRequest, RefusalReport};

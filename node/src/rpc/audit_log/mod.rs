@@ -18,7 +18,6 @@ use futures_util::{Stream, stream};
 use hansard_domain::Selector;
 use hansard_domain::{Body, ShardId, limits::MAX_PAGE_BYTES, read};
 use hansard_proto::cluster::v1::{self as wire, record_service_server::RecordService};
-use hansard_storage::{ShardRows, StoreError};
 use tokio::time::Instant;
 use tokio_stream::wrappers::ReceiverStream;
 use tonic::{Code, Extensions, Request, Response, Status, Streaming};
@@ -29,7 +28,12 @@ use super::{
     params::shard_id,
     redirect, replicas, residency,
 };
-use crate::{member::older_programs::ProgramRole, shard::Replica, state::Node, ticks::TICK};
+use crate::{
+    member::older_programs::ProgramRole,
+    shard::{LogReader, Replica},
+    state::Node,
+    ticks::TICK,
+};
 
 /// The interval between heartbeats on a worker's idle feed.
 const HEARTBEAT: Duration = Duration::from_secs(1);
@@ -90,8 +94,17 @@ impl RecordService for Record {
         let selectors: Option<_> = params.selectors.iter().map(|bytes| Selector::decode(bytes).ok()).collect();
         let (selectors, select_from_size) = (selectors.unwrap_or_default(), params.select_from_size);
         let (caller, next) = (request.extensions().clone(), params.from);
-        let follower =
-            Follower { node, caller, shard, selectors, select_from_size, next, has_content, paused_until: None };
+        let follower = Follower {
+            node,
+            caller,
+            shard,
+            selectors,
+            select_from_size,
+            next,
+            has_content,
+            reader: LogReader::default(),
+            paused_until: None,
+        };
         live_replica(&self.0, follower.shard)?;
         Ok(Response::new(Box::pin(stream::try_unfold(follower, move |mut follower| async move {
             let entries = follower.next().await?;
@@ -385,6 +398,7 @@ struct Follower {
     next: u64,
     /// If not, entries are sent as if their content had been erased, which keeps their leaf hashes.
     has_content: bool,
+    reader: LogReader,
     /// A worker that is up to date gets at most one page per tick, so that a busy shard is not read for each entry.
     paused_until: Option<Instant>,
 }
@@ -401,10 +415,10 @@ impl Follower {
         loop {
             let replica = live_replica(&self.node, self.shard)?;
             let mut applied = replica.progress().applied();
-            let (shard, from, size) = (self.shard, self.next, replica.progress().record_size());
+            let (from, size) = (self.next, replica.progress().record_size());
             if from < size {
                 let selectors = if size < self.select_from_size { Arc::default() } else { self.selectors.clone() };
-                let page = replica.read_applied(move |rows| available_entries(rows, shard, &selectors, from));
+                let page = self.reader.read(&replica, selectors, from, MESSAGE_BYTES);
                 let page = page.await.map_err(|error| Status::unavailable(error.to_string()))?;
                 if let Some(last) = page.last() {
                     self.next = last.header.index + 1;
@@ -434,23 +448,6 @@ impl Follower {
             entry.body = Body::Erased(entry.body.commitment());
         }
         entry.encode().into()
-    }
-}
-
-/// Reads the next entries of a feed. They can be spread over more archived pages than one read can wait for, or than
-/// the cache can hold, so the feed then continues with fewer entries, whose pages have arrived.
-fn available_entries(
-    rows: &ShardRows,
-    shard: ShardId,
-    selectors: &[Selector],
-    from: u64,
-) -> Result<Vec<read::RecordEntry>, StoreError> {
-    let mut bytes = MESSAGE_BYTES;
-    loop {
-        match read::selected(rows, shard, selectors, from, bytes) {
-            Err(StoreError::NeedsPage(_)) if bytes > 1 => bytes /= 4,
-            result => return result,
-        }
     }
 }
 

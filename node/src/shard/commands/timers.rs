@@ -4,7 +4,7 @@ use hansard_domain::limits::MAX_MENTIONED;
 use hansard_domain::read::acknowledgements::to_remind;
 use hansard_domain::{Action, Content, PersonId, Refusal, RuleId, Timer};
 
-use crate::shard::error::{ProposeError, UNREADABLE, unreadable};
+use crate::shard::error::{ProposeError, unreadable};
 use crate::shard::handle::ShardHandle;
 use crate::shard::propose::batch::Permitted;
 
@@ -31,7 +31,7 @@ impl ShardHandle {
         let (mut after, mut any_reminded) = (None, false);
         loop {
             let page = self.read_applied(move |rows| to_remind(rows, (room, seq), after, MAX_MENTIONED)).await;
-            let mut page = page.map_err(|_| UNREADABLE)?;
+            let mut page = page?;
             self.people().drop_ineligible_recipients(&mut page).map_err(unreadable)?;
             page.items.retain(|recipient| !recipient.deactivated);
             let people = page.items.iter().map(|recipient| recipient.person);

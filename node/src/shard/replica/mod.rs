@@ -2,8 +2,10 @@
 
 mod freshness;
 mod heartbeats;
+mod history;
 pub(super) mod lag;
 pub(super) mod leadership;
+pub(super) mod log_reader;
 mod membership;
 pub(super) mod names;
 mod pages;
@@ -37,6 +39,7 @@ use self::readers::Readers;
 use self::reading::{AnyQuery, AnyValue, Reading};
 use self::reads::Reader;
 use self::succession::Succession;
+use crate::archive::Consumer;
 use crate::raft::types::{Group, Types};
 use crate::raft::{Admission, CATCH_UP_LAG, Detector, NodeInfo, Peers, Progress, RecordHead, Tuning};
 use crate::ticks::Ticks;
@@ -205,7 +208,8 @@ impl Replica {
     /// Returns the rows of a page, from the cache or from a store. Returns `None` if the page is no longer archived.
     pub(in crate::shard) async fn load_page(&self, id: PageId) -> Result<Option<PageRows>, ProposeError> {
         let Some((page, object)) = archive::locate(&self.rows(), id).map_err(unreadable)? else { return Ok(None) };
-        let fetched = tokio::time::timeout(readers::MAX_WAIT, self.inner.pages.cache.get(self.id(), &page, &object));
+        let fetch = self.inner.pages.cache.get(self.id(), Consumer::User, &page, &object);
+        let fetched = tokio::time::timeout(readers::MAX_WAIT, fetch);
         fetched.await.ok().flatten().map(Some).ok_or(ProposeError::HistoryUnavailable { fetching: None })
     }
 

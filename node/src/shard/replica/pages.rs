@@ -5,19 +5,33 @@ use std::sync::Arc;
 use hansard_domain::ShardId;
 use hansard_domain::archive::PageSource;
 
-use super::readers;
-use crate::archive::PageCache;
+use super::{Replica, readers};
+use crate::archive::recall_limit::RecallLimit;
+use crate::archive::{Consumer, PageCache};
 
 pub(in crate::shard) struct Pages {
     pub(in crate::shard) cache: Arc<PageCache>,
     /// Waits for a missing page on a reader thread, and nowhere else.
     pub(super) waiting: Arc<dyn PageSource>,
+    /// Like `waiting`, for feeds of the audit log.
+    pub(super) for_feeds: Arc<dyn PageSource>,
     pub(super) immediate: Arc<dyn PageSource>,
+    pub(in crate::shard) recall_limit: RecallLimit,
 }
 
 impl Pages {
     pub(super) fn new(cache: Arc<PageCache>, shard: ShardId) -> Self {
-        let waiting = cache.source(shard, |fetch| readers::wait_outside_pool(|deadline| fetch.block(Some(deadline))));
-        Self { waiting, immediate: cache.source(shard, |_| {}), cache }
+        let [waiting, for_feeds] = [Consumer::User, Consumer::Feed].map(|consumer| {
+            cache.source(shard, consumer, |fetch| readers::wait_outside_pool(|deadline| fetch.block(Some(deadline))))
+        });
+        let immediate = cache.source(shard, Consumer::User, |_| {});
+        Self { waiting, for_feeds, immediate, recall_limit: RecallLimit::default(), cache }
+    }
+}
+
+impl Replica {
+    /// Whether the history stores have just failed. Work that can do without a page should then not wait for it.
+    pub(crate) fn is_archive_failing(&self) -> bool {
+        self.inner.pages.cache.is_failing()
     }
 }

@@ -14,10 +14,11 @@ use hansard_domain::read::profile::ProfileChanges;
 use hansard_domain::read::profile_emoji::ProfileEmoji;
 use hansard_domain::read::retention::{self, Due};
 use hansard_domain::{Action, Content, Outcome, RoomId, RuleId};
-use hansard_storage::ShardRows;
+use hansard_storage::{ShardRows, StoreError};
 use tokio::time::{Instant, sleep, timeout};
 
 use super::periods::{Retention, batch_time_us, max_expiry_delay_us};
+use crate::shard::error::{ProposeError, ReadError};
 use crate::shard::handle::ShardHandle;
 use crate::shard::propose::batch::Permitted;
 
@@ -54,6 +55,12 @@ impl Progress {
         let at = (self.wake_us > now_us).then_some(self.imported.max(self.done));
         Self { at, imported, ..self }
     }
+}
+
+enum Step {
+    Done(Progress),
+    /// An archived page is unavailable. Only this room waits for it.
+    LacksHistory,
 }
 
 /// The progress of expiry in all rooms, valid for one set of retention rules and one revision of the holds.
@@ -114,7 +121,14 @@ impl ShardHandle {
             let mut progress = expiry.rooms.get(&room).copied().unwrap_or_default().with_imported(imported, now_us);
             while Instant::now() < until && (progress.at.is_some() || progress.wake_us <= now_us) {
                 match self.expire_some(room, expiry, progress, now_us).await {
-                    Some(next) => progress = next,
+                    Some(Step::Done(next)) => progress = next,
+                    Some(Step::LacksHistory) => {
+                        // The wait must not use up the time of the later rooms in every round.
+                        if Instant::now() >= until {
+                            expiry.after = Some(room);
+                        }
+                        break;
+                    }
                     None => {
                         expiry.rooms.insert(room, progress);
                         return;
@@ -126,7 +140,7 @@ impl ShardHandle {
     }
 
     /// Runs one step of expiry in a room. Returns `None` if it cannot be done now.
-    async fn expire_some(&self, room: RoomId, expiry: &mut Expiry, before: Progress, now_us: i64) -> Option<Progress> {
+    async fn expire_some(&self, room: RoomId, expiry: &mut Expiry, before: Progress, now_us: i64) -> Option<Step> {
         let held = if bug::is(Bug::ExpiryIgnoresHolds) { Vec::new() } else { expiry.held.clone() };
 
         let mut periods = Retention::new(&expiry.rules, self.people().meta().ok()?, self.rows()).ok()?;
@@ -134,7 +148,9 @@ impl ShardHandle {
         let meta = self.people().meta().ok()?;
         let mut kept = expiry.kept.remove(&room).unwrap_or_default();
         let had_kept = !kept.is_empty();
-        let scan = move |rows: &ShardRows| {
+        let rows = if self.is_archive_failing() { self.rows_without_waiting() } else { self.rows() };
+        let scan = move |_: &ShardRows| {
+            let rows = &rows;
             if before.at.is_none() {
                 kept.start_pass(before.done, |person, time_us| periods.of(room, person, time_us));
             }
@@ -160,13 +176,16 @@ impl ShardHandle {
             let due = Due { next_us: due.next_us.min(skipped_us), ..due };
             periods.failed.map_or(Ok((due, from, kept)), Err)
         };
-        let (due, from, mut kept) = self.read_applied(scan).await.ok()?;
+        let (due, from, mut kept) = match self.read_applied(scan).await {
+            Err(ReadError::Store(StoreError::NeedsPage(_))) => return Some(Step::LacksHistory),
+            scanned => scanned.ok()?,
+        };
         let Due { ref seqs, changed, done, kept_until_us, next, next_us, oldest_us, .. } = due;
         if let Some((person, label)) = due.restate {
             let outcome = self
                 .put_system(self.system_command(Action::Restate { room, person }, &label, RuleId::RetentionEnds))
                 .await;
-            return matches!(outcome, Ok(Outcome::Committed { .. })).then_some(before);
+            return matches!(outcome, Ok(Outcome::Committed { .. })).then_some(Step::Done(before));
         }
         // A scan must read some imported, held or longer-lived entries again. Instead of scanning at each expiry and
         // postponing the erasure, the scan itself is postponed, by the same delay.
@@ -198,7 +217,11 @@ impl ShardHandle {
             let expire = Action::Expire { room, holds: expiry.holds, changed };
             let expire = Permitted { level, ..self.system_command(expire, &content, RuleId::RetentionEnds) };
             let started = Instant::now();
-            let Ok(Outcome::Committed { .. }) = self.put_system(expire).await else { return None };
+            match self.put_system(expire).await {
+                Ok(Outcome::Committed { .. }) => {}
+                Err(ProposeError::HistoryUnavailable { .. }) => return Some(Step::LacksHistory),
+                _ => return None,
+            }
             drop(turn);
             sleep((started.elapsed() * PAUSE_FACTOR).min(MAX_PAUSE)).await;
         }
@@ -208,7 +231,7 @@ impl ShardHandle {
         if !kept.is_empty() {
             expiry.kept.insert(room, kept);
         }
-        Some(Progress { done, at: next, wake_us, ..before })
+        Some(Step::Done(Progress { done, at: next, wake_us, ..before }))
     }
 }
 

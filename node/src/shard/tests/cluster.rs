@@ -15,6 +15,7 @@ use hansard_runtime::net::incoming;
 use hansard_storage::ShardStore;
 use tonic::{Request, Response, Status, Streaming};
 
+use super::history_store::{CACHE_BYTES, MemoryStore};
 use super::net::MemNet;
 use crate::clocks::Clocks;
 use crate::raft::handshake::{self, Handshake};
@@ -75,6 +76,7 @@ impl TestNode {
 pub(super) struct Cluster {
     pub(super) net: MemNet,
     pub(super) nodes: Vec<TestNode>,
+    pub(super) history: Arc<MemoryStore>,
     tuning: Tuning,
 }
 
@@ -102,7 +104,7 @@ impl Cluster {
                 server: None,
             });
         }
-        let mut cluster = Cluster { net, nodes, tuning };
+        let mut cluster = Cluster { net, nodes, history: Arc::default(), tuning };
         for index in 0..cluster.nodes.len() {
             cluster.boot(index).await;
         }
@@ -156,8 +158,8 @@ impl Cluster {
             clocks: node.clocks.clone(),
             entropy: Arc::new(OsEntropy),
             sink: Arc::new(NoSink),
-            history: None,
-            history_cache_bytes: 0,
+            history: Some(self.history.clone()),
+            history_cache_bytes: CACHE_BYTES,
             tuning: self.tuning.clone(),
         });
         let host = host.expect("a host");

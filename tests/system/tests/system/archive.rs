@@ -5,7 +5,10 @@ use std::{fs, path::Path, time::Duration};
 use futures_util::{StreamExt, stream};
 use hansard_client::{
     Client, ClientError, Config, Draft, Item, Start,
-    v1::{Event, RoomFilter, SearchMessagesRequest, Visibility},
+    v1::{
+        Event, ListNotificationsRequest, ListNotificationsResponse, RoomFilter, RoomNotify, SearchMessagesRequest,
+        SyncRoomsRequest, SyncRoomsResponse, Visibility,
+    },
 };
 use hansard_domain::limits::LEAVES_PER_ROW;
 use hansard_record::Record;
@@ -201,6 +204,43 @@ async fn store_outage_stops_only_old_history_and_turning_archiving_off_recalls_i
     STORES.iter().for_each(|store| fs::remove_dir_all(data.join(store)).unwrap());
     cluster.restart_with(&ONE_NODE);
     assert_eq!(history(&client(&cluster, "bob").await, &room).await, before);
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn store_outage_spares_room_lists_notifications_and_the_retention_of_other_rooms() {
+    let mut cluster = Cluster::start(&[&ONE_NODE[..], &ARCHIVE].concat());
+    // Retention visits rooms in the order of their ids.
+    let mut rooms = [fill_room(&cluster, "one", 0).await.0, fill_room(&cluster, "two", 0).await.0];
+    rooms.sort();
+    let ([old, recent], alice, bob) = (rooms, client(&cluster, "alice").await, client(&cluster, "bob").await);
+    let first = bob.send(&old, "marmalade").await.expect("sent").seq;
+    for room in [&old, &recent] {
+        alice.set_notify(room, RoomNotify::All).await.expect("set");
+    }
+    alice.save(&old, first, None).await.expect("saved");
+    alice.send(&old, "her own").await.expect("sent");
+    alice.send(&old, "the newest").await.expect("sent");
+    wait_until_archived(&cluster).await;
+    drop((alice, bob));
+    cluster.stop();
+    STORES.iter().for_each(|store| set_available(&cluster.data(), store, false));
+    cluster.restart_with(&ONE_NODE);
+
+    let (alice, bob) = (client(&cluster, "alice").await, client(&cluster, "bob").await);
+    bob.send(&recent, "quince").await.expect("sent");
+    let request = SyncRoomsRequest::default();
+    let synced: SyncRoomsResponse = alice.call("hansard.v1.MessageService/SyncRooms", &request, None).await.unwrap();
+    let listed = synced.rooms.iter().find(|room| room.id == old).expect("the room");
+    assert_eq!(listed.unread.as_ref().map(|unread| unread.messages), Some(1));
+    let (method, request) = ("hansard.v1.AccountService/ListNotifications", ListNotificationsRequest::default());
+    let found: ListNotificationsResponse = alice.call(method, &request, None).await.unwrap();
+    assert!(found.incomplete && found.notifications.iter().map(|it| &it.room).eq([&recent]), "{found:?}");
+    assert!(has_text(&alice.history(&old, 0, u64::MAX, 50).await.expect("a page").events, "the newest"));
+
+    for room in [&old, &recent] {
+        run_and_approve(&cluster, &["audit", "retention", "set", "1s", "--room", room]);
+    }
+    until("the recent message expires", async || !has_text(&history(&bob, &recent).await, "quince")).await;
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]

@@ -1,6 +1,7 @@
 //! Read handlers for Web Push.
 
 use hansard_domain::ShardId;
+use hansard_domain::archive::Local;
 use hansard_domain::meta::identity::{self, Attribute, NotesKind, push};
 use hansard_domain::read::Listing;
 use hansard_domain::read::notifications::{notifications, peer_in};
@@ -10,6 +11,7 @@ use hansard_proto::{
     rpc::Status,
     v1,
 };
+use hansard_storage::{ShardRows, StoreError};
 
 use super::{Read, ReadContext, event, next_token, nonempty_page, time_position};
 use crate::rpc::replicas::read_meta;
@@ -47,8 +49,16 @@ impl Read for v1::ListNotificationsRequest {
     async fn read(self, cx: &ReadContext<'_>) -> Result<v1::ListNotificationsResponse, Status> {
         let (person, size) = (cx.caller.person, fields::page_size(self.page_size)? as usize);
         let before = time_position(&self.page_token)?;
-        let Listing { items, more } =
-            cx.rows(move |rows| nonempty_page(size, |size| notifications(rows, person, before, size))).await?;
+        let shard = cx.shard()?;
+        let query = move |rows: &ShardRows| match nonempty_page(size, |size| notifications(rows, person, before, size))
+        {
+            // An old unread message must not hold back the notifications of new ones.
+            Err(StoreError::NeedsPage(_)) if shard.is_archive_failing() => {
+                Ok((nonempty_page(size, |size| notifications(&Local(rows), person, before, size))?, true))
+            }
+            page => Ok((page?, false)),
+        };
+        let (Listing { items, more }, incomplete) = cx.rows(query).await?;
         let next_page_token =
             next_token(&items, more, |(room, entry)| TimePosition { time_us: entry.time_us, room: *room }.to_string());
         let found = items.iter().map(|(room, entry)| v1::Notification {
@@ -56,7 +66,7 @@ impl Read for v1::ListNotificationsRequest {
             event: Some(event(*room, entry)),
             time: Some(timestamp(entry.time_us)),
         });
-        Ok(v1::ListNotificationsResponse { notifications: found.collect(), next_page_token, incomplete: false })
+        Ok(v1::ListNotificationsResponse { notifications: found.collect(), next_page_token, incomplete })
     }
 }
 

@@ -1,18 +1,14 @@
 //! Handles `SyncRooms`: compares a client's room list with one shard, and counts unread messages only for rooms that
 //! differ.
 
-use std::{
-    collections::{BTreeMap, BTreeSet},
-    fmt::Debug,
-    hash::{DefaultHasher, Hash, Hasher},
-};
+use std::collections::{BTreeMap, BTreeSet};
 
 use hansard_domain::{
-    Entry, PersonId, RoomId,
+    PersonId, RoomId,
     limits::MAX_PAGE,
     meta::MetaView,
     read::{
-        self, UnreadBudget,
+        self, UnreadBudget, list_versions,
         room_list::{self, ListedRoom},
     },
 };
@@ -76,33 +72,6 @@ impl Read for v1::SyncRoomsRequest {
         };
         cx.rows(move |rows| comparison.page(rows, after, size)).await
     }
-}
-
-/// Hashes the first page of the user's saved, scheduled and unacknowledged messages and drafts, by room. No message
-/// text is hashed. Another release may compute other hashes, which only makes clients read the lists once more.
-fn list_versions(rows: &ShardRows, user: PersonId) -> Result<BTreeMap<RoomId, Vec<u64>>, StoreError> {
-    let mut versions: BTreeMap<RoomId, Vec<u64>> = BTreeMap::new();
-    let mut add = |list: usize, room: RoomId, item: &dyn Debug, entry: Option<&Entry>| {
-        let entry = entry.map(|entry| (entry.seq, entry.changed_by, entry.content.is_empty(), &entry.files));
-        let of_room = versions.entry(room).or_insert_with(|| vec![0; 3]);
-        of_room.resize(of_room.len().max(list + 1), 0);
-        let (version, mut hasher) = (&mut of_room[list], DefaultHasher::new());
-        format!("{version} {room} {item:?} {entry:?}").hash(&mut hasher);
-        *version = hasher.finish();
-    };
-    for item in read::saved::saved(rows, user, None, MAX_PAGE)?.items {
-        add(0, item.room, &(item.bookmark.saved_us, item.bookmark.remind_us), item.entry.as_ref());
-    }
-    for item in read::scheduled::scheduled(rows, user, None, MAX_PAGE)?.items {
-        add(1, item.room, &item.schedule, item.entry.as_ref());
-    }
-    for item in read::acknowledgements::unacknowledged(rows, user, None, MAX_PAGE)?.items {
-        add(2, item.room, &item.request.requested_seq, Some(&item.entry));
-    }
-    for item in read::drafts::drafts(rows, user, None, MAX_PAGE)?.items {
-        add(3, item.room, &item.current, None);
-    }
-    Ok(versions)
 }
 
 struct Comparison {

@@ -4,7 +4,6 @@ use std::{sync::Arc, time::Duration};
 
 use hansard_domain::{
     Refusal, RoomId,
-    archive::PageKind,
     file::files_text,
     limits::{MAX_PAGE_BYTES, MAX_STALENESS_MS},
     read::{self, HistoryRequest},
@@ -95,17 +94,7 @@ pub(crate) fn query(
     };
     let shard = shard.clone();
     Ok(move |rows: &ShardRows| match shard.is_visible_to(rows, person, room, false)? {
-        true => match read::history(rows, person, room, &request) {
-            Err(StoreError::NeedsPage(missing)) if request.before > 0 && missing.kind == PageKind::Room(room) => {
-                // The newer entries do not depend on the store. The request for the next page fails instead.
-                let newer = HistoryRequest { after: request.after.max(missing.last), ..request };
-                match read::history(rows, person, room, &newer)? {
-                    Ok(page) if page.from == 0 => Err(StoreError::NeedsPage(missing)),
-                    page => Ok(page),
-                }
-            }
-            page => page,
-        },
+        true => shard.history(rows, person, room, request),
         false => Ok(Err(Refusal::RoomUnknown)),
     })
 }
