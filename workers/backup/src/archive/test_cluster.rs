@@ -16,6 +16,7 @@ use hansard_node::{NodeConfig, NodeHandle, PageAddress, Seams};
 use hansard_record::{ArchivedObject, Record, RecordConfig};
 use hansard_runtime::net::TcpTransport;
 use hansard_runtime::{Clock, OsEntropy, SystemClock};
+use hansard_storage::{OpenError, Options, RocksOptions, Store};
 use tempfile::TempDir;
 
 use super::{HistoryStores, format};
@@ -51,6 +52,13 @@ fn free_address() -> String {
     let (process, number) = (std::process::id(), NEXT_HOST.fetch_add(1, Ordering::Relaxed));
     let any_port = format!("127.{}.{}.{}:0", 1 + (process >> 8) % 250, process % 256, 1 + number % 250);
     TcpListener::bind(any_port).unwrap().local_addr().unwrap().to_string()
+}
+
+/// A failing test removes the directories of its running nodes. That must not abort the other tests.
+fn open(options: Options) -> Result<Store, OpenError> {
+    let fatal = Arc::new(|what: &str| eprintln!("storage failed: {what}"));
+    let seams = hansard_storage::Seams { fatal, ..hansard_storage::Seams::real(&options, RocksOptions::default()) };
+    Store::open(options, seams)
 }
 
 fn connect(nodes: Vec<String>) -> Record {
@@ -107,7 +115,7 @@ impl Cluster {
     pub(super) async fn restart(&mut self, at: usize) {
         self.stop(at).await;
         let (transport, entropy) = (Arc::new(TcpTransport), Arc::new(OsEntropy));
-        let seams = Seams { transport, clock: self.clock.clone(), entropy, open: None };
+        let seams = Seams { transport, clock: self.clock.clone(), entropy, open: Some(Arc::new(open)) };
         self.nodes[at] = Some(hansard_node::run(self.configs[at].clone(), seams).await.unwrap());
     }
 
