@@ -20,7 +20,7 @@ pub(crate) struct StoreArgs {
 }
 
 impl StoreArgs {
-    pub(super) fn target(&self) -> Target<'_> {
+    pub(crate) fn target(&self) -> Target<'_> {
         Target { store: &self.store, part: self.part }
     }
 }
@@ -73,7 +73,7 @@ pub(crate) struct FileStoreArgs {
 }
 
 impl FileStoreArgs {
-    pub(super) fn stores(&self) -> FileStores<'_> {
+    pub(crate) fn stores(&self) -> FileStores<'_> {
         FileStores { files: self.files.as_deref(), site_files: &self.site_files }
     }
 }

@@ -1,6 +1,6 @@
 //! `hansard backup`: takes, lists and verifies backups, and restores a backup as a new cluster.
 
-mod args;
+pub(crate) mod args;
 mod create;
 mod list;
 mod plan;
@@ -8,7 +8,6 @@ mod recover;
 mod recover_office;
 mod restore;
 mod restore_shard;
-pub(crate) mod schedule;
 mod verify;
 
 use anyhow::Result;

@@ -1,12 +1,13 @@
 //! `hansard worker`: the processes that follow the entire audit log. A node can host several of them in its own
 //! process.
 
+mod backup;
 pub(crate) mod digest;
 mod emoji;
 pub(crate) mod export;
 mod figures;
 pub(crate) mod files;
-pub(crate) mod process;
+mod process;
 pub(crate) mod push;
 pub(crate) mod scan;
 pub(crate) mod search;
@@ -18,13 +19,13 @@ use clap::Subcommand;
 use hansard_domain::part::Part;
 use hansard_record::Record;
 
+use self::backup::ScheduleArgs;
 use self::emoji::EmojiArgs;
 use self::export::ExportArgs;
 use self::figures::FiguresArgs;
 use self::files::FilesArgs;
 use self::search::SearchArgs;
 use self::witness::WitnessArgs;
-use crate::backups::schedule::{self, ScheduleArgs};
 use crate::exit::{Exit, Failure};
 use crate::output::render;
 use crate::settings::digest::DigestSettings;
@@ -104,7 +105,7 @@ pub(crate) async fn run(command: WorkerCommand) -> Result<Exit> {
         WorkerCommand::Export(args) => export::run(*args).await,
         WorkerCommand::Emoji(args) => emoji::run(*args).await,
         WorkerCommand::Witness(args) => witness::run(*args).await,
-        WorkerCommand::Backup(args) => schedule::run(*args).await,
+        WorkerCommand::Backup(args) => backup::run(*args).await,
         WorkerCommand::Digest(args) => digest::run(*args).await,
         WorkerCommand::Push(args) => Box::pin(push::run(*args)).await,
         WorkerCommand::Webhooks(args) => Box::pin(webhooks::run(*args)).await,

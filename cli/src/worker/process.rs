@@ -19,7 +19,7 @@ pub(super) fn init_telemetry(config: &TelemetryConfig, name: &str) -> Result<Tel
 }
 
 /// Serves health probes and the metrics that `register` adds, until `work` ends or the process receives a stop signal.
-pub(crate) async fn serve(
+pub(super) async fn serve(
     Monitoring { name, site, listen }: Monitoring<'_>,
     register: impl FnOnce(&Metrics),
     work: impl Future<Output = Result<Exit>>,

@@ -8,11 +8,11 @@ use hansard_backup::archive::{Archiver, Mode, ScheduledBackups};
 use hansard_backup::schedule::{self, Schedule, schedule_name, worker_name};
 use hansard_runtime::{Metrics, telemetry};
 
-use super::args::{FileStoreArgs, StoreArgs};
+use super::process;
+use crate::backups::args::{FileStoreArgs, StoreArgs};
 use crate::exit::Exit;
 use crate::parse::{archive, duration};
 use crate::settings::worker::{Monitoring, WorkerArgs};
-use crate::worker::process;
 
 /// The arguments of `hansard worker backup`.
 #[derive(Debug, Args)]
