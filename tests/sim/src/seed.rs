@@ -5,6 +5,7 @@ use std::{
     time::Duration,
 };
 
+use hansard_domain::limits::REQUEST_ID_DAYS;
 use hansard_storage::WriterMode;
 use rand::{RngExt, SeedableRng, rngs::StdRng};
 
@@ -50,7 +51,7 @@ pub(crate) struct Plan {
 impl Plan {
     pub(crate) fn new(seed: u64) -> Self {
         let mut rng = StdRng::seed_from_u64(seed);
-        Self {
+        let mut plan = Self {
             seed,
             size: USUAL,
             clocks: (0..NODES + ROUTERS)
@@ -69,7 +70,12 @@ impl Plan {
                 .random_ratio(1, 4)
                 .then(|| (Duration::from_millis(rng.random_range(8_000..20_000)), rng.random_range(2..4_000))),
             replace_after: (seed >= FIRST_REPLACING_SEED).then(|| Duration::from_millis(rng.random_range(200..2_000))),
+        };
+        // The earlier release cannot record a leap, so archiving would rightly forget all request ids after a longer one.
+        if let Some((_, days)) = plan.leap.as_mut().filter(|_| plan.upgraded && crate::archive::is_enabled()) {
+            *days = (*days).min(REQUEST_ID_DAYS - 1);
         }
+        plan
     }
 
     /// Derives an independent seed for one component.
