@@ -6,7 +6,7 @@ use std::ops::Deref;
 use std::sync::{Arc, Mutex, OnceLock};
 use std::time::Duration;
 
-use hansard_domain::archive::{ArchiveChange, PageId};
+use hansard_domain::archive::{self, ArchiveChange, PageId};
 use hansard_domain::{Action, Content, Facts, LoadedFacts, Outcome, PersonId, Refusal, RequestId, RuleId, read};
 use hansard_failpoint::{self as failpoint, Point};
 use hansard_runtime::telemetry::Parents;
@@ -218,10 +218,15 @@ impl ShardHandle {
     /// Like [`ShardHandle::recall`], and counts against the limit of `user`.
     async fn recall_for(&self, user: Option<PersonId>, page: PageId) -> Result<(), ProposeError> {
         let Some(rows) = self.load_page(page).await? else { return Ok(()) };
+        // Commands that need the same page would otherwise each put a copy of it into the log.
+        let turn = tokio::time::timeout(MAX_WAIT, self.inner.pages.recall_turn.lock()).await;
+        let (_turn, hash) = (turn.map_err(|_| ProposeError::HistoryUnavailable { fetching: None })?, rows.hash());
+        if archive::locate(&self.rows(), page).map_err(unreadable)?.is_none_or(|(live, _)| live.hash != hash) {
+            return Ok(());
+        }
         if user.is_some_and(|user| !self.inner.pages.recall_limit.admits(user, Instant::now())) {
             return Err(ProposeError::HistoryUnavailable { fetching: None });
         }
-        let hash = rows.hash();
         self.propose_archive_change(&ArchiveChange::Recall { rows }).await?;
         self.inner.pages.cache.remove(&hash);
         Ok(())

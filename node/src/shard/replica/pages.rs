@@ -17,6 +17,8 @@ pub(in crate::shard) struct Pages {
     pub(super) for_feeds: Arc<dyn PageSource>,
     pub(super) immediate: Arc<dyn PageSource>,
     pub(in crate::shard) recall_limit: RecallLimit,
+    /// Held while a recall is proposed.
+    pub(in crate::shard) recall_turn: tokio::sync::Mutex<()>,
 }
 
 impl Pages {
@@ -25,7 +27,14 @@ impl Pages {
             cache.source(shard, consumer, |fetch| readers::wait_outside_pool(|deadline| fetch.block(Some(deadline))))
         });
         let immediate = cache.source(shard, Consumer::User, |_| {});
-        Self { waiting, for_feeds, immediate, recall_limit: RecallLimit::default(), cache }
+        Self {
+            waiting,
+            for_feeds,
+            immediate,
+            recall_limit: RecallLimit::default(),
+            recall_turn: Default::default(),
+            cache,
+        }
     }
 }
 
