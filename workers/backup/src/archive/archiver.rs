@@ -29,6 +29,9 @@ pub const REQUEST_ID_NOTICE: &str = "archiving is on, so the request ids of arch
 const MIN_INTERVAL: Duration = Duration::from_secs(2);
 const MAX_INTERVAL: Duration = Duration::from_secs(6 * 3_600);
 
+/// The longest wait after a pass that has failed.
+const RETRY_INTERVAL: Duration = Duration::from_secs(15 * 60);
+
 /// The interval between passes that only recall. They cost few calls per shard once nothing is left.
 const RECALL_INTERVAL: Duration = Duration::from_secs(60);
 
@@ -103,8 +106,8 @@ impl Archiver {
             if collects {
                 next_collection = Instant::now() + MAX_INTERVAL;
             }
-            self.pass(&record, collects).await;
-            tokio::time::sleep(self.interval()).await;
+            let is_complete = self.pass(&record, collects).await;
+            tokio::time::sleep(if is_complete { self.interval() } else { self.interval().min(RETRY_INTERVAL) }).await;
         }
     }
 
