@@ -39,9 +39,11 @@ const SHARD_TIMEOUT: Duration = Duration::from_millis(2_500);
 /// The shorter timeout after one shard has timed out, because a router waits only 5 seconds for the whole search.
 const LATER_TIMEOUT: Duration = Duration::from_millis(700);
 
-/// The shards that one search could not read.
+/// What one search could not read.
 struct Unreachable {
     shards: BTreeSet<ShardId>,
+    /// Whether a hit is in archived history that is unavailable.
+    has_archived_hits: bool,
     /// Whether partial results are allowed. An auditor's search fails instead, because its results count as complete.
     is_allowed: bool,
 }
@@ -130,7 +132,9 @@ impl SearchService {
         let reads =
             by_shard.iter().map(|(shard, places)| (*shard, self.record.messages(*shard, person, places, audit_access)));
         let reads = reads.collect();
-        let read_visible = unreachable.gather(reads).await?.into_iter().filter_map(|message| {
+        let messages = unreachable.gather(reads).await?;
+        unreachable.has_archived_hits |= messages.iter().any(|message| message.entry.is_none());
+        let read_visible = messages.into_iter().filter_map(|message| {
             let (room, entry) = (id_of_bytes("room", &message.room).ok()?, message.entry?);
             Some(((room, entry.seq), (entry, message.state)))
         });
@@ -161,7 +165,8 @@ impl SearchHandler for SearchService {
             search.rooms.iter().map(|room| id_of_bytes("rooms", room)).collect::<Result<_, _>>()?;
         // Read this before querying, so that the query covers at least the entries up to this time.
         let searched_us = self.index.searched_us();
-        let mut unreachable = Unreachable { shards: BTreeSet::new(), is_allowed: audit_access.is_none() };
+        let mut unreachable =
+            Unreachable { shards: BTreeSet::new(), has_archived_hits: false, is_allowed: audit_access.is_none() };
         let shards = if shards.is_empty() { self.all_shards().await? } else { shards };
         let now_us = self.clock.now_us();
         let lagging: BTreeSet<_> = shards.iter().copied().filter(|id| self.index.is_far_behind(*id, now_us)).collect();
@@ -204,7 +209,9 @@ impl SearchHandler for SearchService {
             }
         }
         let next = query.after.map(|place| place.encode().into()).unwrap_or_default();
-        let incomplete = !unreachable.shards.is_empty() || shards.values().any(|shard| lagging.contains(shard));
+        let incomplete = unreachable.has_archived_hits
+            || !unreachable.shards.is_empty()
+            || shards.values().any(|shard| lagging.contains(shard));
         Ok(wire::Found { messages, next, searched_us, in_scope: audit_access.is_some(), incomplete })
     }
 }

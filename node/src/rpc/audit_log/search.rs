@@ -5,9 +5,9 @@ use std::{sync::Arc, time::Duration};
 use bytes::Bytes;
 use hansard_domain::limits::{MAX_SEARCH_PAGE, MAX_STALENESS_MS};
 use hansard_domain::meta::compliance::audit::Grant;
-use hansard_domain::{ContentState, PersonId, RoomId, ShardId, read};
+use hansard_domain::{ContentState, Entry, PersonId, RoomId, ShardId, read};
 use hansard_proto::{cluster::v1 as wire, convert::bytes};
-use hansard_storage::ShardRows;
+use hansard_storage::{ShardRows, StoreError};
 use tokio::sync::mpsc;
 use tonic::{Status, Streaming};
 
@@ -103,14 +103,22 @@ pub(super) async fn messages(
         None => None,
     };
     let query = move |rows: &ShardRows| {
-        let Some(reaches) = reaches else {
-            let shown = read::messages(rows, person, &requested)?;
-            return Ok(shown.into_iter().map(|(room, entry)| (room, (entry, ContentState::Shown))).collect());
-        };
-        let mut shown: Vec<(RoomId, read::audit::AuditedEntry)> = Vec::new();
+        let mut shown = Vec::new();
         for (room, seq) in requested {
-            let found = read::audit::written(rows, room, &reaches, &[seq])?;
-            shown.extend(found.into_iter().map(|found| (room, found)));
+            let message = |entry: Option<Entry>, state: ContentState| wire::ShownMessage {
+                room: bytes(room),
+                entry: entry.map(Into::into),
+                state: state as u32,
+            };
+            if let Some(reaches) = &reaches {
+                let found = read::audit::written(rows, room, reaches, &[seq])?;
+                shown.extend(found.into_iter().map(|(entry, state)| message(Some(entry), state)));
+                continue;
+            }
+            match read::messages(rows, person, &[(room, seq)]) {
+                Err(StoreError::NeedsPage(_)) => shown.push(message(None, ContentState::Shown)),
+                found => shown.extend(found?.into_iter().map(|(_, entry)| message(Some(entry), ContentState::Shown))),
+            }
         }
         Ok(shown)
     };
@@ -122,12 +130,7 @@ pub(super) async fn messages(
             Err(_) => return Err(CallError::NotLeader(None)),
         },
     };
-    let shown = shown.into_iter().map(|(room, (entry, state))| wire::ShownMessage {
-        room: bytes(room),
-        entry: Some(entry.into()),
-        state: state as u32,
-    });
-    Ok(wire::ReadMessagesResponse { done: true, leader: 0, messages: shown.collect() })
+    Ok(wire::ReadMessagesResponse { done: true, leader: 0, messages: shown })
 }
 
 /// Registers a search worker and forwards queries to it until either side closes the stream.

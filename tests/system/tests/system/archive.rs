@@ -6,8 +6,8 @@ use futures_util::{StreamExt, stream};
 use hansard_client::{
     Client, ClientError, Config, Draft, Item, Start,
     v1::{
-        Event, ListNotificationsRequest, ListNotificationsResponse, RoomFilter, RoomNotify, SearchMessagesRequest,
-        SyncRoomsRequest, SyncRoomsResponse, Visibility,
+        Event, ListNotificationsRequest, ListNotificationsResponse, RoomFilter, RoomNotify, SearchHit,
+        SearchMessagesRequest, SyncRoomsRequest, SyncRoomsResponse, Visibility,
     },
 };
 use hansard_domain::limits::LEAVES_PER_ROW;
@@ -187,6 +187,13 @@ async fn store_outage_stops_only_old_history_and_turning_archiving_off_recalls_i
     assert!(newest.gaps.iter().all(|gap| gap.from_seq >= newest.from_seq));
     assert_unavailable(impatient.history(&room, 0, seqs[0] + 1, 100).await);
     assert_unavailable(impatient.edit(&room, seqs[0], "refused").await);
+    let found = bob.send(&room, "fresh marmalade").await.expect("sent").seq;
+    let search = SearchMessagesRequest { text: "marmalade".to_owned(), ..Default::default() };
+    until("search returns the recent hit, and reports that others are missing", async || {
+        let is_recent = |hit: &SearchHit| hit.event.as_ref().is_some_and(|event| event.seq == found);
+        bob.search(&search).await.is_ok_and(|page| page.incomplete && page.hits.iter().any(is_recent))
+    })
+    .await;
     assert!(metric(&cluster.ready.nodes[0].metrics, "hansard_node_archive_fetch_failures_total") > 0);
     set_available(&data, STORES[1], true);
     assert_eq!(history(&bob, &room).await[..before.len()], before);
