@@ -205,6 +205,11 @@ impl Replica {
         self.inner.store.rows().for_reader().with_pages(self.inner.pages.immediate.clone())
     }
 
+    /// Whether the history stores have just failed. Work that can do without a page should then not wait for it.
+    pub(crate) fn is_archive_failing(&self) -> bool {
+        self.inner.pages.cache.is_failing()
+    }
+
     /// Returns the rows of a page, from the cache or from a store. Returns `None` if the page is no longer archived.
     pub(in crate::shard) async fn load_page(&self, id: PageId) -> Result<Option<PageRows>, ProposeError> {
         let Some((page, object)) = archive::locate(&self.rows(), id).map_err(unreadable)? else { return Ok(None) };

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use hansard_domain::ShardId;
 use hansard_domain::archive::PageSource;
 
-use super::{Replica, readers};
+use super::readers;
 use crate::archive::recall_limit::RecallLimit;
 use crate::archive::{Consumer, PageCache};
 
@@ -35,12 +35,5 @@ impl Pages {
             recall_turn: Default::default(),
             cache,
         }
-    }
-}
-
-impl Replica {
-    /// Whether the history stores have just failed. Work that can do without a page should then not wait for it.
-    pub(crate) fn is_archive_failing(&self) -> bool {
-        self.inner.pages.cache.is_failing()
     }
 }
