@@ -162,6 +162,8 @@ bugs! {
     ApplyFetchesPage = "apply-fetches-page";
     /// Pages get no new keys, so history that is archived again after a recall has its former key.
     RecallReusesKey = "recall-reuses-key";
+    /// The check for unused files finds a user's messages by their request ids, which archiving deletes.
+    SweepTrustsDedup = "sweep-trusts-dedup";
     /// A scan skips an archived page that is unavailable.
     MissingPageIsEmpty = "missing-page-is-empty";
     /// Archiving a page leaves its reactions on the node.

@@ -6,6 +6,7 @@ use bytes::Bytes;
 
 use crate::audit_log::record_block::Recorded;
 use crate::audit_log::selector::Selector;
+use crate::base::bug::{self, Bug};
 use crate::base::ids::{FileId, PersonId, RoomId};
 use crate::base::kind::Kind;
 use crate::crypto::envelope::Body;
@@ -39,7 +40,7 @@ pub fn attached<R: Rows>(
     files: &BTreeSet<FileId>,
     after: Option<&[u8]>,
 ) -> Result<(Vec<Attached>, Option<Bytes>), R::Error> {
-    let (sent, next) = match entry_index::is_entry_index_complete(rows)? {
+    let (sent, next) = match entry_index::is_entry_index_complete(rows)? && !bug::is(Bug::SweepTrustsDedup) {
         true => (indexed(rows, files)?, None),
         false => requested(rows, person, files, after)?,
     };
