@@ -109,6 +109,7 @@ const LAYERS: [(&str, &[&str]); 46] = [
 
 const TESTS: &[&str] = &[
     "antivirus",
+    "backup",
     "checker",
     "client",
     "dlp",
@@ -118,6 +119,7 @@ const TESTS: &[&str] = &[
     "import",
     "loadtest",
     "node",
+    "objects",
     "patience",
     "policy",
     "proto",

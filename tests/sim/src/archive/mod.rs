@@ -14,7 +14,7 @@ use std::{fmt, sync::Arc, time::Duration};
 
 use anyhow::Result;
 use hansard_domain::{ShardId, meta::ShardPlace, read};
-use hansard_node::NodeConfig;
+use hansard_node::{HistoryStore, NodeConfig};
 use hansard_storage::{ShardRows, Store};
 use rand::{
     RngExt,
@@ -71,10 +71,15 @@ pub(crate) fn is_enabled() -> bool {
     STORES.get().is_some()
 }
 
+/// Opens the stores for a node or a recovery, if the run has them.
+pub(crate) fn history_store() -> Option<Arc<dyn HistoryStore>> {
+    STORES.get().map(|stores| Arc::new(NodeStores(stores, stores.open())) as _)
+}
+
 /// Gives a node the stores, if the run has them.
 pub(crate) fn configure(config: &mut NodeConfig) {
-    if let Some(stores) = STORES.get() {
-        config.history = Some(Arc::new(NodeStores(stores, stores.open())));
+    config.history = history_store();
+    if is_enabled() {
         (config.forget_within, config.keep_unused_objects) = (FORGET_WITHIN, KEEP_UNUSED);
     }
 }

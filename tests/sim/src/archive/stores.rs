@@ -85,11 +85,11 @@ impl Inspector {
 impl PageSource for Inspector {
     fn page(&self, page: &Page, object: &Object) -> Option<PageRows> {
         let mut opened = self.opened.lock().unwrap_or_else(PoisonError::into_inner);
-        if !opened.contains_key(&page.hash) {
-            let stored = self.stores.buckets.iter().find_map(|bucket| bucket.intact(&object.name))?;
-            let rows = open_in(&stored, &PageAddress::new(self.shard, &object.name, &page.location)).ok()?;
-            opened.insert(page.hash, PageRows::decode(rows).ok()?);
+        if let Some(rows) = opened.get(&page.hash) {
+            return Some(rows.clone());
         }
-        opened.get(&page.hash).cloned()
+        let stored = self.stores.buckets.iter().find_map(|bucket| bucket.intact(&object.name))?;
+        let rows = open_in(&stored, &PageAddress::new(self.shard, &object.name, &page.location)).ok()?;
+        Some(opened.entry(page.hash).or_insert(PageRows::decode(rows).ok()?).clone())
     }
 }

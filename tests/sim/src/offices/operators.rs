@@ -139,7 +139,8 @@ async fn recover_from_disks(story: Story, diary: &Diary) {
     let remains =
         SurvivingData::of(diary.with(|notes| std::mem::take(&mut notes.disks))).expect("the disks can be read");
     let nodes = hosts::nodes(story, false).into_iter().map(node_address).collect();
-    let mut recovery = OfficeRecovery::new(Arc::new(TurmoilTransport), None, nodes);
+    let mut recovery =
+        OfficeRecovery::new(Arc::new(TurmoilTransport), None, nodes).with_history(crate::archive::history_store());
     for is_first in [true, false] {
         let mut report = |change: LostChange| {
             note(&format!("OPERATOR recovers {change:?}"));
