@@ -301,7 +301,7 @@ async fn backup_worker_archives_and_a_restore_erases_archived_messages_again() {
 }
 
 /// A worker that is killed when the value is dropped.
-pub(crate) struct Running(pub(crate) std::process::Child);
+struct Running(std::process::Child);
 
 impl Drop for Running {
     fn drop(&mut self) {

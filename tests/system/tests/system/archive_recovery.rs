@@ -3,11 +3,10 @@
 use std::{fs, path::Path};
 
 use hansard_client::{Draft, v1::Event};
-use hansard_domain::ShardId;
-use hansard_record::Record;
+use hansard_domain::archive::{ArchiveChange, object_folder};
 
 use crate::{
-    archive::{ARCHIVE, ONE_NODE, Running, fill_room, has_archive, has_text, history},
+    archive::{ARCHIVE, ONE_NODE, fill_room, has_archive, has_text, history},
     backup::{create, restore, run, start_from},
     failover::{self, approve_open_request, connect, printed, until_status_shows},
     harness::{
@@ -19,8 +18,10 @@ use crate::{
     traffic::client,
 };
 
-/// Waits until a running worker has archived a shard's entries so far.
-async fn archive_shard(record: &Record, shard: ShardId) {
+/// Waits until a running worker has archived the entries so far of the shard with this ordinal.
+pub(crate) async fn archive(cluster: &Cluster, ordinal: usize) {
+    let record = &record_at(cluster, "worker", 0, TEST_TIMEOUT);
+    let shard = record.room_shard_list().await.unwrap()[ordinal].id;
     fill_leaves(record, shard).await.unwrap();
     let archived = async {
         while !pending_pages(record, shard).await.unwrap().is_empty() {
@@ -28,12 +29,6 @@ async fn archive_shard(record: &Record, shard: ShardId) {
         }
     };
     tokio::time::timeout(TEST_TIMEOUT, archived).await.expect("the history is archived");
-}
-
-/// Like [`archive_shard`], for the shard with this ordinal.
-pub(crate) async fn archive(cluster: &Cluster, ordinal: usize) {
-    let record = record_at(cluster, "worker", 0, TEST_TIMEOUT);
-    archive_shard(&record, record.room_shard_list().await.unwrap()[ordinal].id).await;
 }
 
 fn fetches(cluster: &Cluster, node: usize) -> u64 {
@@ -130,7 +125,7 @@ async fn point_in_time_restore_replays_archiving_and_recalls() {
 
 // Promise acks-survive-office-loss.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn lost_office_is_recovered_although_it_has_recalled_and_archived_pages() {
+async fn lost_office_is_recovered_although_it_has_recalled_pages() {
     let args = ["--offices", "--no-search", "--no-files", "--no-push", "--no-webhooks"];
     let cluster = &Cluster::start(&[&args[..], &ARCHIVE].concat());
     let room = failover::run(cluster, "carol", BANGALORE, "room create plans").trim().to_owned();
@@ -144,13 +139,7 @@ async fn lost_office_is_recovered_although_it_has_recalled_and_archived_pages() 
     archive(cluster, ordinal).await;
     cluster.wait_applied();
 
-    // The office's own worker continues to archive while the office is isolated.
-    let (data, scratch) = (cluster.data(), tempfile::tempdir().unwrap());
-    let stores = STORES.map(|store| data.join(store).display().to_string()).join(",");
-    let mut worker = hansard();
-    worker.args(["worker", "backup", "--archive", "0s", "--history-stores", &stores, "--log", "off", "--part"]);
-    worker.arg(format!("{ordinal}/{}", status.shards.len() - 1)).arg("--store").arg(scratch.path());
-    let worker = Running(worker.arg("--config").arg(data.join("dev/worker-bangalore.toml")).spawn().unwrap());
+    let data = cluster.data();
     let office = record_at(cluster, "worker-bangalore", BANGALORE, TEST_TIMEOUT);
     let shard = office.room_shard_list().await.unwrap()[ordinal].id;
     cluster.dev(&["cut", "bangalore", "--quiet"]);
@@ -158,8 +147,11 @@ async fn lost_office_is_recovered_although_it_has_recalled_and_archived_pages() 
     carol.edit(&room, seqs[0], "edited in isolation").await.expect("edited");
     carol.send_draft(&room, &Draft::new("a reply").in_reply_to(seqs[1])).await.expect("sent");
     carol.send(&room, "the last words").await.expect("sent");
-    archive_shard(&office, shard).await;
-    drop((carol, worker));
+    // An isolated office archives nothing, because the shard's other replicas cannot check the stores.
+    let name = object_folder(shard, "") + "new";
+    let refused = office.change_archive(shard, &name, &ArchiveChange::Register { name: name.clone(), size: 1 }).await;
+    assert!(refused.as_ref().is_err_and(|error| error.to_string().contains("does not respond")), "{refused:?}");
+    drop(carol);
 
     for name in ["router3", "node3", "node6"] {
         cluster.dev(&["kill", name]);
