@@ -35,7 +35,7 @@ impl Stores {
     /// Opens the stores for one process.
     pub(super) fn open(&self) -> HistoryStores {
         let open = |(number, bucket): (usize, &Bucket)| {
-            let location = Location::Directory(format!("/store{number}").into());
+            let location: Location = format!("s3://store{number}?region=none").parse().expect("it is a location");
             let objects = Objects::with_store(&location, Arc::new(bucket.clone()));
             (location, objects)
         };

@@ -222,17 +222,19 @@ impl Mirrors {
 }
 
 impl Store {
-    /// Never creates a directory, because a missing one may be a disk that is not mounted.
+    /// Fails if a directory is missing, also after its first use, because it may be on a disk that is not mounted.
     async fn open(&self) -> Result<&Objects, ObjectsError> {
+        if let Location::Directory(path) = &self.location
+            && !tokio::fs::metadata(path).await.is_ok_and(|found| found.is_dir())
+        {
+            return Err(ObjectsError::Location(format!("{}: no such directory", self.location)));
+        }
         if let Some(objects) = self.objects.get() {
             return Ok(objects);
         }
         let location = self.location.clone();
         // A network file system can block.
-        let opened = tokio::task::spawn_blocking(move || match &location {
-            Location::Directory(path) if !path.is_dir() => Err(ObjectsError::Location("no such directory".to_owned())),
-            _ => Objects::open(&location, Credentials::from_environment),
-        });
+        let opened = tokio::task::spawn_blocking(move || Objects::open(&location, Credentials::from_environment));
         let objects = opened.await.map_err(|error| ObjectsError::Location(error.to_string()))??;
         Ok(self.objects.get_or_init(|| objects))
     }

@@ -3,8 +3,8 @@
 use std::fs;
 use std::net::TcpListener;
 use std::path::PathBuf;
-use std::sync::Arc;
 use std::sync::atomic::{AtomicI64, AtomicU32, Ordering};
+use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use bytes::Bytes;
@@ -12,6 +12,7 @@ use futures_util::future::join_all;
 use hansard_domain::ShardId;
 use hansard_domain::archive::ArchiveChange;
 use hansard_domain::limits::LEAVES_PER_ROW;
+use hansard_domain::meta::compliance::audit::trusted_time;
 use hansard_node::{NodeConfig, NodeHandle, PageAddress, Seams};
 use hansard_record::{ArchivedObject, Record, RecordConfig};
 use hansard_runtime::net::TcpTransport;
@@ -42,6 +43,8 @@ pub(super) struct Cluster {
     pub(super) clock: Arc<AdvancedClock>,
     pub(super) configs: Vec<NodeConfig>,
     nodes: Vec<Option<NodeHandle>>,
+    /// The store of the node that has started last.
+    store: Arc<Mutex<Option<Store>>>,
     pub(super) record: Record,
     pub(super) shard: ShardId,
 }
@@ -79,8 +82,8 @@ impl Cluster {
     pub(super) async fn start(count: u32) -> Self {
         let seeds: Vec<String> = (0..count).map(|_| free_address()).collect();
         let (root, record) = (tempfile::tempdir().unwrap(), connect(seeds.clone()));
-        let (clock, configs, nodes) = Default::default();
-        let mut cluster = Self { root, clock, configs, nodes, record, shard: ShardId::META };
+        let (clock, configs, nodes, store) = Default::default();
+        let mut cluster = Self { root, clock, configs, nodes, store, record, shard: ShardId::META };
         for (at, listen) in seeds.iter().enumerate() {
             cluster.configs.push(NodeConfig {
                 listen: listen.clone(),
@@ -107,6 +110,7 @@ impl Cluster {
     }
 
     pub(super) async fn stop(&mut self, at: usize) {
+        self.store.lock().unwrap().take();
         if let Some(node) = self.nodes[at].take() {
             node.kill().await;
         }
@@ -115,6 +119,8 @@ impl Cluster {
     pub(super) async fn restart(&mut self, at: usize) {
         self.stop(at).await;
         let (transport, entropy) = (Arc::new(TcpTransport), Arc::new(OsEntropy));
+        let opened = self.store.clone();
+        let open = move |options| open(options).inspect(|store| *opened.lock().unwrap() = Some(store.clone()));
         let seams = Seams { transport, clock: self.clock.clone(), entropy, open: Some(Arc::new(open)) };
         self.nodes[at] = Some(hansard_node::run(self.configs[at].clone(), seams).await.unwrap());
     }
@@ -125,7 +131,18 @@ impl Cluster {
         }
     }
 
-    pub(super) fn advance_days(&self, days: i64) {
+    /// Advances the clock of a single node, and with it the trusted time.
+    pub(super) async fn advance_days(&mut self, days: i64) {
+        // A node that reads the stored trusted time only after the advance would take that for a clock jump. It reads
+        // the time when it starts, and stores none while it is current.
+        let store = self.store.lock().unwrap().take().expect("the node runs");
+        let (meta, since_us) = (store.shard(ShardId::META).unwrap(), self.clock.now_us() - DAY_US / 24);
+        let stored_us = || trusted_time(&meta.rows()).unwrap().map(|stored| stored.trusted_us);
+        until("the trusted time is stored", async || stored_us() > Some(since_us)).await;
+        drop((meta, store));
+        self.restart(0).await;
+        self.reconnect().await;
+        until("the time is trusted", async || self.record.trusted_time_us().await.unwrap() > Some(since_us)).await;
         self.clock.0.fetch_add(days * DAY_US, Ordering::SeqCst);
     }
 

@@ -69,16 +69,16 @@ async fn take_backup(
 // Promise backups-restore.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn object_is_deleted_only_after_a_week_and_after_every_backup_that_needs_it() {
-    let cluster = Cluster::start(1).await;
+    let mut cluster = Cluster::start(1).await;
     cluster.fill().await;
     let written = pass(&cluster, archiver(&cluster)).await.written_bytes.get();
     let used = cluster.objects().await.remove(0);
     assert!(used.pages > 0 && used.size == written, "{used:?}");
     let abandoned = cluster.abandon_upload().await;
 
-    cluster.advance_days(6);
+    cluster.advance_days(6).await;
     assert_eq!(collect(&cluster, Some(i64::MAX), "").await, 0, "the upload is too recent");
-    cluster.advance_days(2);
+    cluster.advance_days(2).await;
     pass(&cluster, archiver(&cluster)).await;
     assert_eq!(collect(&cluster, None, "").await, 0, "the backups are unknown");
     assert_eq!(cluster.copies(&abandoned), 2);
@@ -88,7 +88,7 @@ async fn object_is_deleted_only_after_a_week_and_after_every_backup_that_needs_i
     let before_recall_us = cluster.clock.now_us() - 1;
     pass(&cluster, Archiver::new(Mode::Off, &[], false, Part::ONLY).unwrap()).await;
     assert_eq!(collect(&cluster, Some(i64::MAX), "").await, 0, "the recall is too recent");
-    cluster.advance_days(8);
+    cluster.advance_days(8).await;
     assert_eq!(collect(&cluster, Some(before_recall_us), "").await, 0, "a backup needs the object");
     assert_eq!(collect(&cluster, Some(before_recall_us + DAY_US), "").await, 1);
     assert_eq!((cluster.copies(&used.name), cluster.objects().await), (0, vec![]));
@@ -118,6 +118,12 @@ async fn mostly_unused_object_is_emptied_and_a_lost_one_is_reported() {
         assert!(archiver.pass(&cluster.record, true).await);
         assert_eq!((counters.lost_objects.get(), counters.repaired_copies.get()), (lost, repaired));
     }
+
+    // Stores that are not mounted have lost nothing.
+    let folders = cluster.store_folders();
+    folders.iter().for_each(|folder| fs::rename(folder, folder.with_extension("away")).unwrap());
+    assert!(!archiver.pass(&cluster.record, true).await);
+    assert!(counters.lost_objects.get() == 0 && !folders[0].exists());
     cluster.end().await;
 }
 
@@ -141,9 +147,9 @@ async fn bucket_answering(status: &'static str) -> HistoryStores {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn refused_deletion_is_retried_and_is_not_a_failure() {
-    let cluster = Cluster::start(1).await;
+    let mut cluster = Cluster::start(1).await;
     cluster.abandon_upload().await;
-    cluster.advance_days(8);
+    cluster.advance_days(8).await;
     for (status, deleted) in [("403 Forbidden", 0), ("204 No Content", 1)] {
         let archiver = Archiver::with_stores(Duration::ZERO, bucket_answering(status).await, Part::ONLY);
         let counters = pass(&cluster, archiver.collecting(OldestBackup(Some(i64::MAX)), String::new())).await;
@@ -173,7 +179,7 @@ async fn restored_cluster_deletes_nothing_until_an_operator_confirms() {
     Box::pin(restore_cluster::run(request, &cluster.configs[0], |_, _| Ok(()))).await.unwrap();
     cluster.restart(0).await;
     cluster.reconnect().await;
-    cluster.advance_days(8);
+    cluster.advance_days(8).await;
 
     for confirmed in ["", "an earlier code"] {
         assert_eq!(collect(&cluster, Some(i64::MAX), confirmed).await, 0);
@@ -188,8 +194,9 @@ async fn restored_cluster_deletes_nothing_until_an_operator_confirms() {
 // Promise backups-restore.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn backups_elsewhere_stop_deletions_unless_their_age_is_stated() {
-    let cluster = Cluster::start(1).await;
-    let (record, store) = (&cluster.record, cluster.folder("backups").display().to_string());
+    let mut cluster = Cluster::start(1).await;
+    let (record, clock) = (&cluster.record.clone(), cluster.clock.clone());
+    let store = cluster.folder("backups").display().to_string();
     let days_back = async |keep_days: Option<u64>| {
         let keep_unused = keep_days.map(|days| Duration::from_secs(days * 86_400));
         let backups = ScheduledBackups {
@@ -198,7 +205,7 @@ async fn backups_elsewhere_stop_deletions_unless_their_age_is_stated() {
             worker: "backup-own".to_owned(),
             keep_unused,
         };
-        backups.oldest_us().await.unwrap().map(|oldest_us| (cluster.clock.now_us() - oldest_us + DAY_US / 2) / DAY_US)
+        backups.oldest_us().await.unwrap().map(|oldest_us| (clock.now_us() - oldest_us + DAY_US / 2) / DAY_US)
     };
     until("the time is trusted", async || record.trusted_time_us().await.unwrap().is_some()).await;
     record.move_cursor("backup-own", hansard_domain::ShardId::META, 0).await.unwrap();
@@ -206,7 +213,7 @@ async fn backups_elsewhere_stop_deletions_unless_their_age_is_stated() {
     take_backup(&cluster, &store, None, |_| {}).await.unwrap();
     assert_eq!((days_back(None).await, days_back(Some(1)).await), (None, Some(7)), "a backup was taken on demand");
     record.end_cursor("on-demand-backup", hansard_domain::ShardId::META).await.unwrap();
-    cluster.advance_days(20);
+    cluster.advance_days(20).await;
     assert_eq!([days_back(None).await, days_back(Some(1)).await, days_back(Some(99)).await], [21, 21, 99].map(Some));
     record.move_cursor("backup-other", hansard_domain::ShardId::META, 0).await.unwrap();
     assert_eq!(days_back(None).await, None);
