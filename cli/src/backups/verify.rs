@@ -32,7 +32,8 @@ pub(crate) struct VerifyArgs {
     /// The nodes' stores of archived history. Required if any history is archived.
     #[arg(long, env = "HANSARD_HISTORY_STORES", value_name = "PLACE,...", value_delimiter = ',')]
     history_stores: Vec<String>,
-    /// Check only that every file is present and matches its checksum. This needs no key, and does not test a restore.
+    /// Check only that every file is present and matches its checksum. This needs no key, and tests neither a restore nor
+    /// archived history.
     #[arg(long)]
     checksums_only: bool,
     /// Verify only the meta shard and the shards of this part, so that several machines can share the work.

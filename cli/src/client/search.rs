@@ -34,7 +34,7 @@ pub(crate) async fn run(args: &SearchArgs) -> anyhow::Result<()> {
         }
     };
     if incomplete {
-        eprintln!("note: the results are incomplete, because some rooms are unreachable or not indexed yet");
+        eprintln!("note: the results are incomplete, because some messages are unavailable or not indexed yet");
     }
     if let Some(until) = indexed_until.filter(|until| Local::now().timestamp() - until.seconds > MAX_INDEX_LAG_S) {
         eprintln!("note: some messages sent after {} are not indexed yet", render::local_time(until.seconds));
