@@ -20,7 +20,8 @@ pub(crate) const SEEDS: u64 = 300;
 
 /// The bugs that the simulation may miss, with the tests that detect each. Either another safeguard masks the bug, or
 /// it needs what no run has: files, workers, backups, branches of confined rooms, or a long snapshot transfer.
-const ELSEWHERE: [(Bug, &str); 19] = [
+const ELSEWHERE: [(Bug, &str); 20] = [
+    (Bug::CollectIgnoresBackup, "domain/src/properties/archive.rs"),
     (Bug::SweepTrustsDedup, "domain/src/properties/archive/reads.rs"),
     (Bug::DamageTruncatesLog, "storage/tests/damage.rs"),
     (Bug::LogPurgedDuringTransfer, "node/src/shard/tests/transfers.rs"),
