@@ -1,0 +1,1 @@
+export{n as signInByPasskey}from"./common-Bkb4ZCJz.js";

@@ -1,0 +1,1 @@
+export{t as RoomAccessDialog}from"./common-D8fC_9mq.js";
