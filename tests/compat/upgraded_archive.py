@@ -112,7 +112,8 @@ def check_archive(hansard: str, folder: pathlib.Path) -> None:
         resume_workers(cluster, "--history-stores", ",".join(history_stores(cluster)))
         backup = cluster.worker("backup", "create", *store).split()[0]
         kept = texts(cluster, room)
-        erased = list(kept)[10::500]
+        # An erasure brings a page back, so the room's later pages must be left out.
+        erased = list(kept)[10:40:10]
         change(cluster, "olga", "EraseMessages", room=room, seqs=erased, ground="request 94")
         kept = {seq: text for seq, text in kept.items() if seq not in erased}
         assert texts(cluster, room) == kept, "the erasure has removed other messages, or not all of its own"
