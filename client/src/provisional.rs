@@ -88,8 +88,8 @@ struct Room {
     moved: BTreeMap<u64, u64>,
     /// For each of a bot's replies in `changes`, the seq of the message that it answers.
     answers: BTreeMap<u64, u64>,
-    /// When the room got its first change. Unlike a monotonic clock, this one includes the time of a suspension.
-    since: Option<SystemTime>,
+    /// When each of `changes` was acked. Unlike a monotonic clock, this one includes the time of a suspension.
+    acked_at: BTreeMap<u64, SystemTime>,
 }
 
 impl Provisional {
@@ -123,7 +123,7 @@ impl Provisional {
         } else {
             state.bytes += change.bytes();
             let kept = state.rooms.entry(room.to_owned()).or_default();
-            kept.since.get_or_insert_with(SystemTime::now);
+            kept.acked_at.entry(seq).or_insert_with(SystemTime::now);
             let repeated = kept.changes.insert(seq, change);
             state.bytes -= repeated.map_or(0, |change| change.bytes());
             self.is_empty.send_replace(false);
@@ -151,6 +151,7 @@ impl Provisional {
         let mut state = self.lock();
         let Some(kept) = state.rooms.get_mut(room) else { return };
         let Some(change) = kept.changes.remove(&seq) else { return };
+        kept.acked_at.remove(&seq);
         let answered = kept.answers.remove(&seq);
         if let Settled::Resent(commit) = &outcome {
             kept.moved.insert(seq, commit.seq);
@@ -256,8 +257,8 @@ impl Client {
     async fn resend(&self, room: &str, seq: u64) -> Option<Settled> {
         let provisional = &self.core().provisional;
         let change = provisional.to_resend(room, seq)?;
-        let since = provisional.lock().rooms.get(room)?.since?;
-        if since.elapsed().is_ok_and(|age| age > MAX_RESEND_AGE) {
+        let acked_at = *provisional.lock().rooms.get(room)?.acked_at.get(&seq)?;
+        if acked_at.elapsed().is_ok_and(|age| age > MAX_RESEND_AGE) {
             return Some(Settled::TooOld);
         }
         let has_message = match provisional.answered_message(room, seq) {
@@ -345,10 +346,14 @@ mod tests {
         let (fake, url) = Fake::start().await;
         let client = Client::connect(Config::new([url], "token")).await.unwrap();
         let kept = &client.core().provisional;
-        kept.keep("room", 5, Change::Send(SendMessageRequest { room: "room".into(), ..Default::default() }));
-        kept.lock().rooms.get_mut("room").unwrap().since = Some(SystemTime::now() - MAX_RESEND_AGE * 2);
+        for seq in [5_u64, 6] {
+            let send = SendMessageRequest { room: "room".into(), request_id: seq.to_string(), ..Default::default() };
+            kept.keep("room", seq, Change::Send(send));
+        }
+        kept.lock().rooms.get_mut("room").unwrap().acked_at.insert(5, SystemTime::now() - MAX_RESEND_AGE * 2);
         assert!(matches!(client.resend("room", 5).await, Some(Settled::TooOld)));
         assert_eq!(fake.events("room").len(), 0);
+        assert!(matches!(client.resend("room", 6).await, Some(Settled::Resent(_))), "a newer change of the same room");
     }
 
     #[test]
