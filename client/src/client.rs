@@ -61,18 +61,12 @@ struct Handle {
     core: Arc<Core>,
     /// The most recently generated request id, until a request is made. No earlier attempt can have used this id.
     unused: Mutex<Option<RequestId>>,
-    deadline: Duration,
     config: Config,
 }
 
 impl Handle {
     fn new(core: &Arc<Core>, config: &Config) -> Arc<Self> {
-        Arc::new(Self {
-            core: core.clone(),
-            unused: Mutex::default(),
-            deadline: config.deadline,
-            config: config.clone(),
-        })
+        Arc::new(Self { core: core.clone(), unused: Mutex::default(), config: config.clone() })
     }
 }
 
@@ -88,6 +82,8 @@ pub struct Client {
     handle: Arc<Handle>,
     /// The fixed request id set by [`Client::with_request_id`].
     request: Option<RequestId>,
+    /// How long each send and call is retried.
+    deadline: Duration,
 }
 
 /// Removes a pending request when its caller's future is dropped.
@@ -110,9 +106,9 @@ impl Client {
         let (connected, established) = oneshot::channel();
         let last_error = Arc::new(Mutex::new("no router responded".to_owned()));
         let deadline = config.connect_deadline;
-        let client = Self { handle: Handle::new(&core, &config), request: None };
+        let client = Self { handle: Handle::new(&core, &config), request: None, deadline: config.deadline };
         // The task has its own handle, so that the session still ends when the program drops its last clone.
-        let background = Self { handle: Handle::new(&core, &config), request: None };
+        let background = Self { handle: Handle::new(&core, &config), request: None, deadline: config.deadline };
         tokio::spawn(async move {
             tokio::select! {
                 biased;
@@ -138,7 +134,7 @@ impl Client {
 
     /// Sends a message. Retries with the same request id until the outcome is known or `config.deadline` passes.
     pub async fn send(&self, room: &str, text: impl Into<String>) -> Result<Receipt, ClientError> {
-        let deadline = Instant::now() + self.handle.deadline;
+        let deadline = Instant::now() + self.deadline;
         self.send_with(room, text, self.request_id(), deadline).await
     }
 
@@ -146,7 +142,14 @@ impl Client {
     ///
     /// Use it for one request only: a different request with the same id is refused.
     pub fn with_request_id(&self, id: RequestId) -> Self {
-        Self { handle: self.handle.clone(), request: Some(id) }
+        Self { request: Some(id), ..self.clone() }
+    }
+
+    /// Returns a client for the same session that retries its sends and calls for `deadline`, instead of
+    /// `config.deadline`.
+    #[must_use]
+    pub fn with_deadline(&self, deadline: Duration) -> Self {
+        Self { deadline, ..self.clone() }
     }
 
     /// Returns the id for the next request.
@@ -177,7 +180,7 @@ impl Client {
 
     /// Like [`Client::send`], but sends a [`Draft`], which can have mentions, files and a thread.
     pub async fn send_draft(&self, room: &str, draft: &Draft) -> Result<Receipt, ClientError> {
-        let (id, deadline) = (self.request_id(), Instant::now() + self.handle.deadline);
+        let (id, deadline) = (self.request_id(), Instant::now() + self.deadline);
         if draft.also_in_room {
             self.refuse_old_router("showing a reply in the room")?;
         } else if draft.files.is_empty() {
@@ -241,7 +244,7 @@ impl Client {
         body: Any,
         request_id: Option<&str>,
     ) -> Result<Any, ClientError> {
-        let deadline = Instant::now() + self.handle.deadline;
+        let deadline = Instant::now() + self.deadline;
         let change = Change::from_call(method, &body);
         let (method, body) = (method.to_owned(), Some(body));
         let frame = |id| connect_request::Frame::Call(Call { id, method, body });

@@ -4,9 +4,10 @@ use std::{collections::HashMap, time::Duration};
 
 use anyhow::Context;
 use hansard_client::{
-    Client,
+    Client, ClientError,
     v1::{Event, Gap, ListHistoryResponse, ReactionCount},
 };
+use hansard_domain::Refusal;
 
 use super::args::HistoryArgs;
 use super::tail::Printer;
@@ -17,8 +18,8 @@ use crate::output::waiting::waiting_for;
 use crate::output::{Output, render};
 
 const MAX_PAGE_SIZE: usize = 1_000;
-/// How long a table waits for a further page of older events. A node waits up to three seconds for an archived page.
-const OLDER_PAGE_TIMEOUT: Duration = Duration::from_secs(5);
+/// How long a table waits for the history stores once it has newer events. A node waits for up to three seconds.
+const ARCHIVE_WAIT: Duration = Duration::from_secs(5);
 
 /// Prints a part of a room's history, oldest first, and the data's age if a stale read was allowed.
 ///
@@ -28,7 +29,8 @@ pub(crate) async fn run(args: &HistoryArgs) -> anyhow::Result<()> {
     let is_table = args.options.output == Output::Table;
     let room = room_id(&client, &args.room).await?;
     let (reactions, replies) = (HashMap::new(), HashMap::new());
-    let mut reader = Reader { client: &client, room, args, age: Duration::ZERO, as_of_s: None, reactions, replies };
+    let mut reader =
+        Reader { client: client.clone(), room, args, age: Duration::ZERO, as_of_s: None, reactions, replies };
     let mut part = match (args.before, args.after) {
         (Some(before), _) => reader.backwards(before).await?,
         (None, None) if is_table => reader.backwards(u64::MAX).await?,
@@ -86,7 +88,7 @@ struct HistorySlice {
 }
 
 struct Reader<'a> {
-    client: &'a Client,
+    client: Client,
     /// The room's id.
     room: String,
     args: &'a HistoryArgs,
@@ -126,6 +128,20 @@ impl Reader<'_> {
         Ok(page)
     }
 
+    /// Reads the page before `before`. Returns `None` if it is archived, and the history stores are unavailable.
+    async fn page_if_available(&mut self, size: usize, before: u64) -> anyhow::Result<Option<ListHistoryResponse>> {
+        let impatient = self.client.with_deadline(ARCHIVE_WAIT);
+        let patient = std::mem::replace(&mut self.client, impatient);
+        let page = self.page(size, 0, before).await;
+        self.client = patient;
+        match page.as_ref().map_err(|error| error.downcast_ref::<ClientError>()) {
+            Err(Some(error)) if error.reason() == Some(Refusal::HistoryUnavailable.reason()) => Ok(None),
+            // Any other delay, such as an election, gets the usual time.
+            Err(Some(ClientError::Unknown { .. })) => self.page(size, 0, before).await.map(Some),
+            _ => page.map(Some),
+        }
+    }
+
     async fn forwards(&mut self, from: u64) -> anyhow::Result<HistorySlice> {
         let (limit, mut part, mut after) = (self.args.limit as usize, HistorySlice::default(), from);
         let mut size = limit;
@@ -146,17 +162,15 @@ impl Reader<'_> {
         let (limit, mut part, mut before) = (self.args.limit as usize, HistorySlice::default(), from);
         let mut size = limit;
         while part.events.len() < limit && before > 1 {
-            let may_stop = self.args.options.output == Output::Table && !part.events.is_empty();
-            let reading = self.page(size, 0, before);
-            let mut page = if may_stop {
+            let mut page = if self.args.options.output == Output::Table && !part.events.is_empty() {
                 // An outage of the history stores must not hide the recent events.
-                let Ok(page) = tokio::time::timeout(OLDER_PAGE_TIMEOUT, reading).await else {
+                let Some(page) = self.page_if_available(size, before).await? else {
                     eprintln!("(older history is temporarily unavailable)");
                     break;
                 };
-                page?
+                page
             } else {
-                reading.await?
+                self.page(size, 0, before).await?
             };
             keep_newest(&mut page, limit - part.events.len());
             size = next_page_size(&page, limit - part.events.len());

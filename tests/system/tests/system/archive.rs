@@ -187,6 +187,10 @@ async fn store_outage_stops_only_old_history_and_turning_archiving_off_recalls_i
     assert!(newest.gaps.iter().all(|gap| gap.from_seq >= newest.from_seq));
     assert_unavailable(impatient.history(&room, 0, seqs[0] + 1, 100).await);
     assert_unavailable(impatient.edit(&room, seqs[0], "refused").await);
+    let table = cluster.try_run("bob", 0, &["history", &room]);
+    let (rows, notes) = (String::from_utf8_lossy(&table.stdout), String::from_utf8_lossy(&table.stderr));
+    assert!(table.status.success() && rows.contains("during the outage"), "{table:?}");
+    assert!(notes.contains("older history is temporarily unavailable"), "{notes}");
     let found = bob.send(&room, "fresh marmalade").await.expect("sent").seq;
     let search = SearchMessagesRequest { text: "marmalade".to_owned(), ..Default::default() };
     until("search returns the recent hit, and reports that others are missing", async || {

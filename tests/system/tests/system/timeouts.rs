@@ -1,13 +1,25 @@
-//! A router's timeouts for clients that do not read, and for nodes that do not respond.
+//! Timeouts for clients that do not read, and for nodes and routers that do not respond.
 
-use std::time::{Duration, Instant};
+use std::{
+    sync::{
+        OnceLock,
+        atomic::{AtomicUsize, Ordering},
+    },
+    time::{Duration, Instant},
+};
 
+use futures_util::{StreamExt, stream};
 use hansard_patience::within;
 use hansard_proto::v1::{Ping, Send, Visibility, connect_request::Frame as Up, connect_response::Frame as Down};
+use tokio::{
+    io::{self, AsyncReadExt, AsyncWriteExt},
+    net::{TcpListener, TcpStream},
+};
 
 use crate::{
     both,
     harness::{Cluster, Conn, Over, Person, TEST_TIMEOUT, eventually, metric, ready, reason, request_id, shared},
+    traffic::client,
 };
 
 both! {
@@ -138,4 +150,54 @@ async fn router_without_nodes_refuses_at_10_s_and_closes_at_30_s() {
         tokio::time::sleep(Duration::from_millis(200)).await;
     }
     eventually("the router is ready", || ready(&cluster.ready.routers[0].metrics)).await;
+}
+
+/// A proxy that holds back everything for the router for six seconds, from the second read of history.
+#[derive(Default)]
+struct Stall {
+    reads: AtomicUsize,
+    until: OnceLock<Instant>,
+}
+
+impl Stall {
+    async fn forward(&self, client: TcpStream, router: &str) -> io::Result<()> {
+        const METHOD: &[u8] = b"MessageService/ReadAsOf";
+        let (mut from_client, mut to_client) = client.into_split();
+        let (mut from_router, mut to_router) = TcpStream::connect(router).await?.into_split();
+        tokio::spawn(async move { io::copy(&mut from_router, &mut to_client).await });
+        let mut buffer = vec![0; 1 << 16];
+        while let length @ 1.. = from_client.read(&mut buffer).await? {
+            let is_read = buffer[..length].windows(METHOD.len()).any(|bytes| bytes == METHOD);
+            if is_read && self.reads.fetch_add(1, Ordering::Relaxed) == 1 {
+                self.until.get_or_init(|| Instant::now() + Duration::from_secs(6));
+            }
+            if let Some(&until) = self.until.get() {
+                tokio::time::sleep_until(until.into()).await;
+            }
+            to_router.write_all(&buffer[..length]).await?;
+        }
+        Ok(())
+    }
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn history_table_waits_for_a_slow_page() {
+    let cluster = Cluster::start(&["--nodes", "1", "--routers", "1", "--shards", "1", "--for-load-tests"]);
+    let alice = client(&cluster, "alice").await;
+    let room = alice.create_room("long", "", Visibility::Private).await.expect("a room").id;
+    let sends = stream::iter(0..1_100).map(|_| alice.send(&room, "quince")).buffered(16);
+    sends.for_each(async |sent| assert!(sent.is_ok(), "{sent:?}")).await;
+
+    let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
+    let mut command = cluster.command("alice", 0, &["history", &room, "--limit", "2000"]);
+    command.env("HANSARD_ROUTER", format!("http://{}", listener.local_addr().unwrap()));
+    let (router, stall) = (cluster.ready.routers[0].grpc.trim_start_matches("http://"), Stall::default());
+    let clients = stream::repeat(&listener).then(async |listener| listener.accept().await.unwrap().0);
+    let table = tokio::select! {
+        output = tokio::task::spawn_blocking(move || command.output().unwrap()) => output.unwrap(),
+        () = clients.for_each_concurrent(None, async |client| drop(stall.forward(client, router).await)) => unreachable!(),
+    };
+    let (rows, notes) = (String::from_utf8_lossy(&table.stdout), String::from_utf8_lossy(&table.stderr));
+    assert_eq!((table.status.code(), rows.matches("quince").count()), (Some(0), 1_100), "{notes}");
+    assert!(stall.until.get().is_some(), "no page was delayed");
 }
