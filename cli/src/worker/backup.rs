@@ -49,9 +49,8 @@ pub(crate) struct ScheduleArgs {
     /// Allow archiving to a single store, because it keeps several copies itself.
     #[arg(long, requires = "archive")]
     history_store_is_redundant: bool,
-    /// Keep archived objects for this long after their last use, for backups outside --store. Set it to the greatest
-    /// age of any such backup [default: as long as the backups in --store need them, or forever if the cluster knows of
-    /// other backups].
+    /// Delete archived objects this long after their last use, unless a backup in --store needs them. Set it to the
+    /// greatest age of any backup, in any store [default: nothing is deleted].
     #[arg(long, value_name = "DURATION", requires = "archive", value_parser = duration::parse)]
     keep_unused_history: Option<Duration>,
     /// Resume deleting unused archived objects after a restore or a forced failover. This confirms that the earlier
@@ -73,7 +72,7 @@ pub(crate) async fn run(args: ScheduleArgs) -> Result<Exit> {
     let ScheduleArgs { every, full_every, keep, pace, .. } = args;
     let record = record.for_any_kind();
     let (store, keep_unused) = (target.store.to_owned(), args.keep_unused_history);
-    let kept = ScheduledBackups { record: record.clone(), store, worker: worker.clone(), keep_unused };
+    let kept = ScheduledBackups { record: record.clone(), store, keep_unused };
     let archiver = |mode| Archiver::new(mode, &args.history_stores, args.history_store_is_redundant, target.part);
     let archiver = args.archive.map(archiver).transpose()?;
     let archiver = archiver.map(|archiver| archiver.collecting(kept, args.predecessor_gone.unwrap_or_default()));

@@ -135,8 +135,8 @@ archive:
   redundant: false
   # Brings all history back to the nodes. Needs `backup.worker`.
   recall: false
-  # The greatest age of any backup, such as 400d. Unused objects stay that long. Set it if you keep backups outside
-  # `backup.store`, or if the CronJob has ever taken one.
+  # The greatest age of any backup in any store, such as 30d. Unused objects are deleted after that long. Without it,
+  # they are kept forever.
   keepUnused: ""
   # After a restore or a forced failover, the code from the worker's log. It resumes the deletion of unused objects.
   predecessorGone: ""

@@ -4,10 +4,7 @@ use std::time::Duration;
 
 use anyhow::Result;
 use futures_util::future::BoxFuture;
-use hansard_domain::ShardId;
 use hansard_domain::archive::MIN_UNUSED_US;
-use hansard_domain::stored_text::ON_DEMAND_BACKUPS;
-use hansard_node::rebuild::takes_backups;
 use hansard_record::Record;
 
 use super::collection::KeptBackups;
@@ -22,37 +19,25 @@ pub struct ScheduledBackups {
     pub record: Record,
     /// The schedule's backup store.
     pub store: String,
-    /// The name under which the schedule reports its progress.
-    pub worker: String,
-    /// The greatest age of any backup elsewhere, if the operator has stated it.
+    /// The greatest age of any backup, if the operator has stated it. Nothing else can reveal copies in other stores.
     pub keep_unused: Option<Duration>,
 }
 
 impl KeptBackups for ScheduledBackups {
     fn oldest_us(&self) -> BoxFuture<'_, Result<Option<i64>>> {
         Box::pin(async {
-            if self.keep_unused.is_none()
-                && let Some(other) = self.other_backups().await?
-            {
+            let Some(keep_unused) = self.keep_unused else {
                 tracing::warn!(
-                    "unused history is not deleted, because the backups of {other} may need it; set \
+                    "unused history is not deleted, because a backup elsewhere may need it; set \
                      --keep-unused-history to the greatest age of any backup"
                 );
                 return Ok(None);
-            }
+            };
             let Some(now_us) = self.record.trusted_time_us().await? else { return Ok(None) };
-            let keep_us = i64::try_from(self.keep_unused.unwrap_or_default().as_micros()).unwrap_or(i64::MAX);
+            let keep_us = i64::try_from(keep_unused.as_micros()).unwrap_or(i64::MAX);
             let oldest_us = oldest_in(&self.store, &self.record.cluster().await?).await?;
             Ok(oldest_us.map(|oldest_us| oldest_us.min(now_us.saturating_sub(keep_us.max(MIN_UNUSED_US)))))
         })
-    }
-}
-
-impl ScheduledBackups {
-    /// Returns the name of another schedule, or of backups on demand, if the cluster knows of any.
-    async fn other_backups(&self) -> Result<Option<String>> {
-        let mut names = self.record.cursors_in(ShardId::META).await?.into_iter().map(|cursor| cursor.worker);
-        Ok(names.find(|name| *name != self.worker && (takes_backups(name) || name == ON_DEMAND_BACKUPS)))
     }
 }
 

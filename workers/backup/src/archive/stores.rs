@@ -1,7 +1,7 @@
 //! The stores that hold archived history. Each of the common stores has a copy of every object of the shards that are
 //! not confined. The stores of a site do the same for the shards that are confined to it.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 use std::sync::OnceLock;
 use std::sync::atomic::{AtomicUsize, Ordering};
@@ -12,7 +12,8 @@ use bytes::Bytes;
 use futures_util::StreamExt;
 use futures_util::future::BoxFuture;
 use futures_util::stream::FuturesUnordered;
-use hansard_domain::archive::object_site;
+use hansard_domain::ShardId;
+use hansard_domain::archive::{object_folder, object_site};
 use hansard_domain::bug::{self, Bug};
 use hansard_node::{FetchError, HistoryStore, PageAddress};
 use hansard_objects::{Credentials, Location, Objects, ObjectsError};
@@ -25,6 +26,9 @@ const NEXT_STORE_DELAY: Duration = Duration::from_secs(1);
 
 /// The time limit for reading one page from one store.
 const FETCH_TIMEOUT: Duration = Duration::from_secs(10);
+
+/// An empty object with this prefix before another object's name marks that object as lost.
+const LOST: &str = "lost/";
 
 /// The directories or buckets that hold archived history. An object's name selects those that have it.
 #[derive(Debug, Default)]
@@ -164,6 +168,28 @@ impl HistoryStores {
         Checked { has_intact_copy: true, ..checked }
     }
 
+    /// Adds or removes the mark of a lost object, in each of its stores that accepts this. A wrong mark only causes one
+    /// more check.
+    pub(super) async fn set_lost(&self, name: &str, is_lost: bool) {
+        let mark = format!("{LOST}{name}");
+        for store in self.stores_of(name) {
+            let Ok(objects) = store.open().await else { continue };
+            let _ = if is_lost { objects.replace(&mark, Bytes::new()).await } else { objects.delete(&mark).await };
+        }
+    }
+
+    /// Returns the objects of a shard that are marked as lost, or `None` if no store responds.
+    pub(super) async fn marked_lost(&self, shard: ShardId) -> Option<BTreeSet<String>> {
+        let (folder, mut names) = (format!("{LOST}{}", object_folder(shard, "")), None);
+        for store in self.by_site.values().flat_map(|mirrors| &mirrors.stores) {
+            if let Ok(marks) = async { store.open().await?.list(folder.trim_end_matches('/')).await }.await {
+                let marked = marks.iter().filter_map(|mark| mark.name.strip_prefix(LOST)).map(str::to_owned);
+                names.get_or_insert_with(BTreeSet::new).extend(marked);
+            }
+        }
+        names
+    }
+
     /// Deletes every copy of an object. A store that refuses does not keep the others from deleting theirs.
     pub(super) async fn delete(&self, name: &str) -> Result<(), ObjectsError> {
         let mut result = Ok(());
@@ -250,7 +276,6 @@ mod tests {
     use std::fs;
     use std::path::PathBuf;
 
-    use hansard_domain::ShardId;
     use hansard_runtime::OsEntropy;
 
     use super::*;

@@ -119,6 +119,18 @@ async fn mostly_unused_object_is_emptied_and_a_lost_one_is_reported() {
         assert_eq!((counters.lost_objects.get(), counters.repaired_copies.get()), (lost, repaired));
     }
 
+    // A restarted worker checks the lost objects at once, instead of in their turn.
+    for (first_copy, lost) in [(&b"damaged"[..], 1), (&intact, 0)] {
+        copies.iter().for_each(|copy| fs::write(copy, "damaged").unwrap());
+        assert!(archiver.pass(&cluster.record, true).await);
+        fs::write(&copies[0], first_copy).unwrap();
+        let restarted = Archiver::with_stores(Duration::MAX / 2, cluster.stores(), Part::ONLY);
+        let counters = pass(&cluster, restarted).await;
+        assert_eq!((counters.lost_objects.get(), counters.repaired_copies.get()), (lost, 1 - lost as u64));
+        assert_eq!(cluster.copies(&format!("lost/{}", live.name)), 2 * lost as usize);
+    }
+    assert!(archiver.pass(&cluster.record, true).await);
+
     // Stores that are not mounted have lost nothing.
     let folders = cluster.store_folders();
     folders.iter().for_each(|folder| fs::rename(folder, folder.with_extension("away")).unwrap());
@@ -193,30 +205,24 @@ async fn restored_cluster_deletes_nothing_until_an_operator_confirms() {
 
 // Promise backups-restore.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn backups_elsewhere_stop_deletions_unless_their_age_is_stated() {
+async fn nothing_is_deleted_unless_the_age_of_the_oldest_backup_is_stated() {
     let mut cluster = Cluster::start(1).await;
     let (record, clock) = (&cluster.record.clone(), cluster.clock.clone());
     let store = cluster.folder("backups").display().to_string();
     let days_back = async |keep_days: Option<u64>| {
         let keep_unused = keep_days.map(|days| Duration::from_secs(days * 86_400));
-        let backups = ScheduledBackups {
-            record: record.clone(),
-            store: store.clone(),
-            worker: "backup-own".to_owned(),
-            keep_unused,
-        };
+        let backups = ScheduledBackups { record: record.clone(), store: store.clone(), keep_unused };
         backups.oldest_us().await.unwrap().map(|oldest_us| (clock.now_us() - oldest_us + DAY_US / 2) / DAY_US)
     };
     until("the time is trusted", async || record.trusted_time_us().await.unwrap().is_some()).await;
-    record.move_cursor("backup-own", hansard_domain::ShardId::META, 0).await.unwrap();
     assert_eq!(days_back(Some(1)).await, None, "the store has no backup");
     take_backup(&cluster, &store, None, |_| {}).await.unwrap();
-    assert_eq!((days_back(None).await, days_back(Some(1)).await), (None, Some(7)), "a backup was taken on demand");
-    record.end_cursor("on-demand-backup", hansard_domain::ShardId::META).await.unwrap();
+    assert_eq!(days_back(Some(1)).await, Some(7));
     cluster.advance_days(20).await;
-    assert_eq!([days_back(None).await, days_back(Some(1)).await, days_back(Some(99)).await], [21, 21, 99].map(Some));
-    record.move_cursor("backup-other", hansard_domain::ShardId::META, 0).await.unwrap();
-    assert_eq!(days_back(None).await, None);
+    assert_eq!(
+        [days_back(None).await, days_back(Some(1)).await, days_back(Some(99)).await],
+        [None, Some(21), Some(99)]
+    );
     cluster.end().await;
 }
 

@@ -19,6 +19,8 @@ pub(super) struct Verification {
     next_slice: Option<u64>,
     /// The live objects without an intact copy. Every pass checks them again.
     lost: BTreeSet<String>,
+    /// Whether `lost` includes the objects that an earlier process has marked in the stores.
+    has_read_marks: bool,
 }
 
 impl Verification {
@@ -29,6 +31,14 @@ impl Verification {
         objects: &[ArchivedObject],
         slice: Option<u64>,
     ) -> Result<()> {
+        let counted = self.lost.len();
+        if !self.has_read_marks
+            && !objects.is_empty()
+            && let Some(marked) = pass.stores.marked_lost(pass.shard.id).await
+        {
+            self.lost.extend(marked);
+            self.has_read_marks = true;
+        }
         let slices = slice.map_or(0..SLICES, |slice| *self.next_slice.get_or_insert(slice)..slice + 1);
         let (mut lost, mut result) = (BTreeSet::new(), Ok(()));
         for ArchivedObject { name, .. } in objects.iter().filter(|object| object.pages > 0) {
@@ -41,7 +51,11 @@ impl Verification {
             let checked = pass.stores.check_and_repair(name).await;
             pass.counters.repaired_copies.inc_by(checked.repaired);
             // A store that has failed may have an intact copy.
-            if !checked.has_intact_copy && (was_lost || checked.failure.is_none()) {
+            let is_lost = !checked.has_intact_copy && (was_lost || checked.failure.is_none());
+            if is_lost != was_lost {
+                pass.stores.set_lost(name, is_lost).await;
+            }
+            if is_lost {
                 tracing::error!(shard = %pass.shard.id, name, "no history store has an intact copy of an object");
                 lost.insert(name.clone());
             }
@@ -49,7 +63,7 @@ impl Verification {
                 result = Err(error.into());
             }
         }
-        pass.counters.lost_objects.inc_by(lost.len() as i64 - self.lost.len() as i64);
+        pass.counters.lost_objects.inc_by(lost.len() as i64 - counted as i64);
         self.lost = lost;
         if result.is_ok() {
             self.next_slice = slice.map(|slice| slice + 1);
