@@ -1,7 +1,7 @@
 //! An object store in memory. It can be slow, fail, hang, fail after a write, and store only a part of an object.
 
 use std::{
-    collections::BTreeSet,
+    collections::{BTreeMap, BTreeSet},
     fmt,
     sync::{Arc, Mutex, MutexGuard, PoisonError},
     time::Duration,
@@ -45,6 +45,8 @@ pub(super) struct State {
     /// The names of all objects that were ever written.
     pub(super) written: BTreeSet<String>,
     pub(super) deleted: usize,
+    /// The objects that were intact when a worker deleted them.
+    pub(super) collected: BTreeMap<String, Bytes>,
     rng: StdRng,
 }
 
@@ -59,8 +61,9 @@ fn at_once<T>(call: impl Future<Output = Result<T>>) -> Option<T> {
 
 impl Bucket {
     pub(super) fn new(seed: u64) -> Self {
-        let (read_back, written, deleted) = Default::default();
-        let state = State { health: Health::Up, read_back, written, deleted, rng: StdRng::seed_from_u64(seed) };
+        let (read_back, written, deleted, collected) = Default::default();
+        let state =
+            State { health: Health::Up, read_back, written, deleted, collected, rng: StdRng::seed_from_u64(seed) };
         Self { objects: Arc::default(), state: Arc::new(Mutex::new(state)) }
     }
 
@@ -138,7 +141,9 @@ impl ObjectStore for Bucket {
             async move {
                 let location = location?;
                 bucket.admit().await?;
+                let object = bucket.intact(location.as_ref()).map(|object| (location.to_string(), object));
                 bucket.objects.delete(&location).await?;
+                bucket.state().collected.extend(object);
                 bucket.state().deleted += 1;
                 if bucket.misbehaves() { Err(failure()) } else { Ok(location) }
             }

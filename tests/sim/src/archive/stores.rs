@@ -70,6 +70,9 @@ impl HistoryStore for NodeStores {
 }
 
 /// Gives invariants the pages of a shard from any intact copy, regardless of the stores' health.
+///
+/// It also reads collected objects, because a replica in an isolated office may not know that its page was recalled.
+/// The invariant `pages_readable` checks that no needed object is collected.
 pub(super) struct Inspector {
     stores: &'static Stores,
     shard: ShardId,
@@ -88,7 +91,8 @@ impl PageSource for Inspector {
         if let Some(rows) = opened.get(&page.hash) {
             return Some(rows.clone());
         }
-        let stored = self.stores.buckets.iter().find_map(|bucket| bucket.intact(&object.name))?;
+        let collected = |bucket: &Bucket| bucket.state().collected.get(&object.name).cloned();
+        let stored = self.stores.buckets.iter().find_map(|it| it.intact(&object.name).or_else(|| collected(it)))?;
         let rows = open_in(&stored, &PageAddress::new(self.shard, &object.name, &page.location)).ok()?;
         Some(opened.entry(page.hash).or_insert(PageRows::decode(rows).ok()?).clone())
     }
