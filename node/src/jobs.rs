@@ -155,6 +155,12 @@ const TABLE: &[Row] = &[
         start: Start::Spawn(|node| Box::pin(async move { lease::renew(&node.member).await })),
     },
     Row {
+        name: "meta-catch-up",
+        purpose: "catches up with meta before a new leader removes members because of the policy",
+        period: |_| None,
+        start: Start::Spawn(|node| Box::pin(async move { lease::catch_up_on_request(&node.member).await })),
+    },
+    Row {
         name: "meta-flush",
         purpose: "flushes meta's applied state to disk, if this node is in an office",
         period: |_| Some(lease::PERIOD),

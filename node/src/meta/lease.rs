@@ -1,8 +1,9 @@
-//! Renews this node's office lease, and keeps the state of `meta` on disk for use during a network partition. Neither
-//! job does anything in a cluster without offices.
+//! Keeps this node's replica of `meta` usable for decisions. With offices, it renews the lease, and keeps the state on
+//! disk for use during a network partition. It also catches up when a shard asks for that.
 
 use std::time::Duration;
 
+use hansard_domain::read;
 use tokio::time::{Instant, sleep, sleep_until, timeout};
 
 use crate::{
@@ -16,6 +17,8 @@ pub(crate) const PERIOD: Duration = Duration::from_secs(1);
 /// The timeout for one renewal, which covers the call to the leader, its quorum check, and applying the outstanding
 /// entries.
 const RENEWAL_TIMEOUT: Duration = Duration::from_secs(3);
+/// The pause between two attempts to catch up for a shard.
+const RETRY_DELAY: Duration = Duration::from_millis(50);
 
 /// Renews the lease periodically by contacting the leader of `meta`. Runs until the task is aborted.
 pub(crate) async fn renew(node: &ClusterMember) {
@@ -41,6 +44,33 @@ async fn catch_up(node: &ClusterMember, meta: &MetaShard) -> Option<()> {
     let index = confirmed_index(node, meta, RENEWAL_TIMEOUT).await?;
     let mut applied = meta.progress().applied();
     applied.wait_for(|(_, applied)| *applied >= index).await.map(drop).ok()
+}
+
+/// Catches up with `meta` and its policy whenever a shard asks for that. Runs until the task is aborted.
+pub(crate) async fn catch_up_on_request(node: &ClusterMember) {
+    let rules = node.host.rules();
+    let attempt = async || {
+        let meta = node.host.meta()?;
+        catch_up(node, &meta).await?;
+        let (size, version) = (read::record_size(&meta.rows()).ok()?, meta.view().borrow().policy_version);
+        while rules.processed() < size || rules.version() < version {
+            sleep(Duration::from_millis(1)).await;
+        }
+        Some(())
+    };
+    loop {
+        let requests = rules.catch_up.requests().await;
+        let until_current = async {
+            while attempt().await.is_none() {
+                sleep(RETRY_DELAY).await;
+            }
+        };
+        let is_current = !node.host.lease().is_silent() && timeout(RENEWAL_TIMEOUT, until_current).await.is_ok();
+        for request in requests {
+            // The shard may have stopped waiting.
+            let _ = request.send(is_current);
+        }
+    }
 }
 
 /// Flushes the state to disk soon after `meta` has changed, if this node is in an office. Runs until the task is

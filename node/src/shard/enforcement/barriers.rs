@@ -27,6 +27,7 @@ const MAX_CONCURRENT_REMOVALS: usize = 256;
 /// The delay before a failed pass over the rooms is retried.
 const RETRY_DELAY: Duration = Duration::from_millis(500);
 const REASON: &str = "company policy";
+const EPOCH_CHANGED: ProposeError = ProposeError::Unknown { reason: "the policy or the leader changed" };
 
 impl ShardHandle {
     /// Enforces the policy in a room before it is written to, unless that was already done in this term and policy
@@ -44,15 +45,45 @@ impl ShardHandle {
 
     /// Removes from `rooms` the members whom the policy excludes.
     ///
-    /// With `use_rosters`, rooms whose roster (cached member list) shows no conflict are skipped. A check that runs
-    /// once per epoch does not use rosters, because it would fill the cache with idle rooms.
+    /// A new leader may not know of an approval under which its predecessor admitted a member, so it catches up with
+    /// `meta` before its first removal. If that fails, it removes the member, because a barrier must not wait.
     async fn remove_excluded_members(
         &self,
         epoch: PolicyEpoch,
         rooms: Vec<RoomId>,
         use_rosters: bool,
     ) -> Result<(), ProposeError> {
-        let Some(policy) = self.rules.policy() else { return Ok(()) };
+        let mut excluded = self.find_excluded_members(epoch, rooms, use_rosters).await?;
+        if !excluded.is_empty() && !self.room_policy.has_caught_up(epoch) {
+            let is_current = self.rules.catch_up.wait().await;
+            if self.epoch() != epoch {
+                return Err(EPOCH_CHANGED);
+            }
+            let mut rooms: Vec<RoomId> = excluded.iter().map(|(room, _)| *room).collect();
+            rooms.dedup();
+            excluded = self.find_excluded_members(epoch, rooms, false).await?;
+            if is_current {
+                self.room_policy.mark_caught_up(epoch);
+            }
+        }
+        let removals = excluded.into_iter().map(|(room, person)| self.remove_by_policy(epoch, room, person));
+        stream::iter(removals)
+            .buffer_unordered(MAX_CONCURRENT_REMOVALS)
+            .fold(Ok(()), async |all, one| all.and(one))
+            .await
+    }
+
+    /// Returns the members of `rooms` whom the policy excludes, room by room.
+    ///
+    /// With `use_rosters`, rooms whose roster (cached member list) shows no conflict are skipped. A check that runs
+    /// once per epoch does not use rosters, because it would fill the cache with idle rooms.
+    async fn find_excluded_members(
+        &self,
+        epoch: PolicyEpoch,
+        rooms: Vec<RoomId>,
+        use_rosters: bool,
+    ) -> Result<Vec<(RoomId, PersonId)>, ProposeError> {
+        let Some(policy) = self.rules.policy() else { return Ok(Vec::new()) };
         // A removal is never undone automatically, so contact expiry is checked against a lower bound of the current
         // time.
         let (rules, now_us) = (self.rules.clone(), self.min_now_us().unwrap_or(i64::MIN));
@@ -80,12 +111,7 @@ impl ShardHandle {
             tracing::warn!(%error, "failed to check rooms against the policy");
             UNREADABLE
         };
-        let excluded = self.read_applied(find_excluded).await.map_err(read_failed)?;
-        let removals = excluded.into_iter().map(|(room, person)| self.remove_by_policy(epoch, room, person));
-        stream::iter(removals)
-            .buffer_unordered(MAX_CONCURRENT_REMOVALS)
-            .fold(Ok(()), async |all, one| all.and(one))
-            .await
+        self.read_applied(find_excluded).await.map_err(read_failed)
     }
 
     async fn remove_by_policy(&self, epoch: PolicyEpoch, room: RoomId, person: PersonId) -> Result<(), ProposeError> {
@@ -236,7 +262,7 @@ impl ShardHandle {
             let rooms = self.read_applied(move |rows| read::room_ids(rows, of, after, MAX_PAGE)).await;
             let rooms = rooms.map_err(|_| UNREADABLE)?;
             if self.epoch() != epoch {
-                return Err(ProposeError::Unknown { reason: "the policy or the leader changed" });
+                return Err(EPOCH_CHANGED);
             }
             after = rooms.items.last().copied();
             self.remove_excluded_members(epoch, rooms.items, of.is_some()).await?;

@@ -4,6 +4,7 @@ mod entrants;
 pub(super) mod exclusions;
 pub(super) mod history;
 pub(super) mod imports;
+mod meta_catch_up;
 pub(super) mod permit_cache;
 pub(super) mod room_policy;
 pub(super) mod rosters;

@@ -47,6 +47,8 @@ pub(super) struct RoomPolicyState {
     all_compliant: bool,
     /// The rooms known to be compliant, until `all_compliant` is set.
     compliant: HashSet<RoomId>,
+    /// Whether this node has caught up with `meta`, and so knows everything that earlier leaders knew.
+    has_caught_up: bool,
     occupancies: HashMap<RoomId, Occupancy>,
     /// Each room's recently admitted users, and the time of the last admission.
     entrants: HashMap<RoomId, (Arc<Mutex<Entrants>>, Instant)>,
@@ -102,6 +104,14 @@ impl RoomPolicy {
 
     pub(in crate::shard) fn mark_all_compliant(&self, epoch: PolicyEpoch) {
         self.with(epoch, |cache| (cache.all_compliant, cache.compliant) = (true, HashSet::new()));
+    }
+
+    pub(in crate::shard) fn has_caught_up(&self, epoch: PolicyEpoch) -> bool {
+        self.with(epoch, |cache| cache.has_caught_up)
+    }
+
+    pub(in crate::shard) fn mark_caught_up(&self, epoch: PolicyEpoch) {
+        self.with(epoch, |cache| cache.has_caught_up = true);
     }
 
     /// Invalidates the cached occupancies after users have changed segments. Occupancies that grew recently are only

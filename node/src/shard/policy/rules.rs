@@ -17,6 +17,7 @@ use hansard_policy::rules::Screen;
 use hansard_storage::{ShardRows, Store, StoreError};
 use tokio::sync::{broadcast, watch};
 
+use super::meta_catch_up::MetaCatchUp;
 use super::rosters::Rosters;
 use crate::raft::blocking::blocking;
 use crate::shard::people::People;
@@ -42,6 +43,7 @@ pub(crate) struct Rules {
     state: Mutex<State>,
     updates: broadcast::Sender<AffectedUsers>,
     pub(in crate::shard) rosters: Rosters,
+    pub(crate) catch_up: MetaCatchUp,
 }
 
 #[derive(Default)]
@@ -85,7 +87,8 @@ impl Rules {
     pub(in crate::shard) fn new(store: Store) -> Arc<Rules> {
         let (version, state, updates) = (AtomicU64::new(0), Mutex::default(), broadcast::Sender::new(UPDATES_CAPACITY));
         let (has_content_rules, screen, rosters) = (AtomicBool::new(false), RwLock::default(), Rosters::default());
-        Arc::new(Rules { users: People::new(store), version, has_content_rules, screen, state, updates, rosters })
+        let (users, catch_up) = (People::new(store), MetaCatchUp::default());
+        Arc::new(Rules { users, version, has_content_rules, screen, state, updates, rosters, catch_up })
     }
 
     /// Changes a user's segments, as an entry of meta would.
@@ -326,7 +329,7 @@ impl Rules {
     }
 
     /// How many entries of meta's audit log the cached segments reflect.
-    pub(in crate::shard) fn processed(&self) -> u64 {
+    pub(crate) fn processed(&self) -> u64 {
         if self.version() == 0 { u64::MAX } else { self.state().processed }
     }
 

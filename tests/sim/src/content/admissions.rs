@@ -191,8 +191,11 @@ pub(super) fn check(notes: &Notes, evidence: &mut Evidence) -> anyhow::Result<Ve
         room.entries.iter().filter(|entry| entry.person.as_deref() == Some(person)).map(|entry| entry.kind).collect()
     };
     let wrong = notes.guests.iter().filter(|guest| kinds_about(guest) != [Kind::Invited]);
-    let mut violations =
-        Vec::from_iter(wrong.map(|guest| format!("admitted_once: {guest} has the entries {:?}", kinds_about(guest))));
+    let mut violations = Vec::from_iter(wrong.map(|guest| {
+        let entries = room.entries.iter().filter(|entry| entry.person.as_ref() == Some(guest));
+        let entries = Vec::from_iter(entries.map(|entry| (entry.kind, entry.time_us, &entry.text)));
+        format!("admitted_once: {guest} has the entries {entries:?} in {id} of shard {:?}", room.shard)
+    }));
     let moves = kinds_about(&notes.employee);
     let alternates = moves.iter().zip([Kind::Invited, Kind::Removed].iter().cycle()).all(|(found, kind)| found == kind);
     if !alternates || moves.len() < notes.moves {
