@@ -31,12 +31,14 @@ use super::{binary, cluster::Ready, request_id};
 pub const STORES: [&str; 2] = ["history", "history-mirror"];
 
 /// Prefixes of the tests that ignore `TEST_ARCHIVE`.
-const EXEMPT: [&str; 4] = [
+const EXEMPT: [&str; 5] = [
     // They set up their own archives.
     "archive",
     "lost_shards::shard_without_replicas_is_restored_with_its_archive",
     // It alters the local rows of a message.
     "evidence::verify_detects_tampering_in_a_stopped_nodes_folder",
+    // It needs a large full backup, and archiving makes that small.
+    "backup_parts::incremental_backups_continue_during_a_full_backup",
     // Earlier releases cannot archive.
     "releases::",
 ];
