@@ -118,12 +118,6 @@ fn more_archive_seeds_pass_with_all_features() {
     pass(8_000_000_000, 2);
 }
 
-/// A restarted node becomes the leader of a room before its replica of `meta` has the approval of the room's guest.
-#[test]
-fn more_archive_seeds_keep_an_approved_guest_under_a_new_leader() {
-    pass(8_000_001_113, 1);
-}
-
 // Promise acks-survive-office-loss: In layouts that the seed draws, any node or site is destroyed.
 #[test]
 fn more_world_seeds_pass_and_three_replay_to_the_same_trace() {

@@ -12,7 +12,7 @@ use hansard_proto::cluster::v1 as wire;
 use hansard_proto::cluster::v1::peer_service_server::{PeerService, PeerServiceServer};
 use hansard_runtime::OsEntropy;
 use hansard_runtime::net::incoming;
-use hansard_storage::ShardStore;
+use hansard_storage::{ShardStore, Store};
 use tonic::{Request, Response, Status, Streaming};
 
 use super::history_store::{CACHE_BYTES, MemoryStore};
@@ -39,12 +39,18 @@ pub(super) struct TestNode {
     pub(super) clocks: Arc<Clocks>,
     peers: Option<Arc<Peers>>,
     host: Option<Arc<ShardHost>>,
+    store: Option<Store>,
     server: Option<tokio::task::JoinHandle<()>>,
 }
 
 impl TestNode {
     pub(super) fn host(&self) -> &Arc<ShardHost> {
         self.host.as_ref().expect("the node runs")
+    }
+
+    /// Creates empty rows for `meta`, without a replica.
+    pub(super) fn add_meta_rows(&self) {
+        self.store.as_ref().expect("the node runs").shard(ShardId::META).expect("created");
     }
 
     pub(super) fn shard(&self) -> ShardHandle {
@@ -101,6 +107,7 @@ impl Cluster {
                 clocks,
                 peers: None,
                 host: None,
+                store: None,
                 server: None,
             });
         }
@@ -146,6 +153,7 @@ impl Cluster {
     pub(super) async fn boot(&mut self, index: usize) {
         let node = &mut self.nodes[index];
         let store = node.backing.open();
+        node.store = Some(store.clone());
         let handshake = Handshake::default();
         handshake.set(ClusterId::from_bytes([1; 16]));
         let transport = self.net.of(&node.info.address);
@@ -195,7 +203,7 @@ impl Cluster {
         for shard in host.shards() {
             host.stop(shard).await.expect("stops");
         }
-        drop(host);
+        drop((host, node.store.take()));
         node.backing.wait_closed().await;
     }
 

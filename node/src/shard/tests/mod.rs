@@ -11,6 +11,7 @@ mod levels;
 mod log_bound;
 mod net;
 mod policy_cost;
+mod policy_removals;
 mod proposals;
 mod read_marks;
 mod recreated_replica;
