@@ -9,6 +9,7 @@ recent history is one more period. Run this on an otherwise idle machine.
 import argparse
 import contextlib
 import json
+import math
 import os
 import pathlib
 import random
@@ -25,10 +26,11 @@ from bench_cluster import Cluster, dev_cluster, run, scratch
 
 # History is archived in whole weeks, once they are 90 days old.
 PERIOD_DAYS = 98
-# A pass or a compaction has ended when nothing has changed for this long.
+# A compaction has ended when nothing has changed for this long.
 QUIET_SECONDS = 15
 # Nodes compact archived tables when archiving has paused for this long.
 COMPACTION_DELAY_SECONDS = 300
+MAX_PASS_SECONDS = 3_600
 SAMPLED_READS = 100
 PAGE_SIZE = 50
 Figures = dict[str, float]
@@ -42,7 +44,7 @@ def clock(days_ago: int) -> contextlib.AbstractContextManager[object]:
 
 def metric(cluster: Cluster, name: str) -> float:
     with urllib.request.urlopen(json.loads(cluster.ready_file.read_text())["nodes"][0]["metrics"]) as page:
-        return sum(float(line.split()[-1]) for line in page if line.startswith(f"hansard_node_{name}".encode()))
+        return sum(float(line.split()[-1]) for line in page if line.startswith(f"hansard_{name}".encode()))
 
 
 def wait_until_steady(value: Callable[[], object]) -> None:
@@ -51,6 +53,14 @@ def wait_until_steady(value: Callable[[], object]) -> None:
         time.sleep(1)
         if (now := value()) != last:
             last, since = now, time.monotonic()
+
+
+def wait_for_pass(cluster: Cluster) -> None:
+    """The metric is the node's start time until its first pass has succeeded."""
+    name, deadline = "worker_archive_last_success_timestamp_seconds", time.monotonic() + MAX_PASS_SECONDS
+    started = metric(cluster, name)
+    while metric(cluster, name) == started and time.monotonic() < deadline:
+        time.sleep(0.5)
 
 
 def tables(node: pathlib.Path) -> dict[str, int]:
@@ -66,7 +76,6 @@ class Benchmark:
     def __init__(self, options: argparse.Namespace, folder: pathlib.Path) -> None:
         self.options, self.hansard, self.folder = options, options.hansard, folder
         self.store = folder / "history"
-        self.store.mkdir()
 
     def cluster(self, name: str, *flags: str) -> contextlib.AbstractContextManager[Cluster]:
         (self.folder / name).mkdir(exist_ok=True)
@@ -98,8 +107,8 @@ class Benchmark:
         before, settings = size_of(self.store), ('archive = "on"', "history_store_is_redundant = true")
         with self.main_cluster(*(f"--node-setting={setting}" for setting in settings)) as cluster:
             started = time.monotonic()
-            wait_until_steady(lambda: metric(cluster, "archive_fetches"))
-            seconds = time.monotonic() - started - QUIET_SECONDS
+            wait_for_pass(cluster)
+            seconds = time.monotonic() - started
             if size_of(self.store) - before < self.options.period * 100:
                 sys.exit(f"bench: a period was not archived\n{(cluster.data / 'logs/node1.log').read_text()[-2000:]}")
             if is_measured:
@@ -118,11 +127,11 @@ class Benchmark:
         rooms = [json.loads(line)["id"] for line in self.call(cluster, token, "room", "list")[0].splitlines()]
         for room in rooms[:SAMPLED_READS]:
             after = random.randint(1, max(1, archived // self.options.rooms - PAGE_SIZE))
-            before = metric(cluster, "archive_fetches")
+            before = metric(cluster, "node_archive_fetches")
             page, _ = self.call(cluster, token, "history", room, f"--after={after}", f"--limit={PAGE_SIZE}")
             if len(page.splitlines()) != PAGE_SIZE:
                 sys.exit(f"bench: room {room} lacks messages after seq {after}")
-            yield metric(cluster, "archive_fetches") - before
+            yield metric(cluster, "node_archive_fetches") - before
 
     def replace_node(self, cluster: Cluster) -> float:
         """Replaces a node as docs/operate/replace-node.md describes, once all three nodes have every shard."""
@@ -158,16 +167,38 @@ class Benchmark:
         shutil.rmtree(restored)
         return figures
 
-    def run(self) -> Iterator[tuple[int, Figures]]:
-        periods = max(self.options.archived) // self.options.period
-        for number in range(periods + 1):
+    def resume(self, progress: pathlib.Path) -> tuple[int, dict[int, Figures]]:
+        """Returns the number of periods that an earlier run has stored, and its results."""
+        if not progress.exists():
+            if any(self.folder.iterdir()):
+                sys.exit(f"bench: {self.folder} has other files, or those of an interrupted run; use an empty directory")
+            self.store.mkdir()
+            return 0, {}
+        saved = json.loads(progress.read_text())
+        if saved["layout"] != self.layout():
+            sys.exit(f"bench: continue with the same largest size, period, rooms and shards: {saved['layout']}")
+        return saved["periods"], {int(size): figures for size, figures in saved["results"].items()}
+
+    def layout(self) -> list[int]:
+        return [max(self.options.archived), self.options.period, self.options.rooms, self.options.shards]
+
+    def run(self) -> None:
+        progress, periods = self.folder / "progress.json", max(self.options.archived) // self.options.period
+        (first, results), started = self.resume(progress), time.monotonic()
+        for number in range(first, periods + 1):
+            if time.monotonic() - started > self.options.minutes * 60:
+                sys.exit("bench: the time is up; run the same command again to continue")
+            # A period that is interrupted has an unknown number of messages.
+            progress.unlink(missing_ok=True)
             archived = number * self.options.period
             is_measured = archived in self.options.archived
             with clock((periods - number) * PERIOD_DAYS):
                 figures = self.archive(is_measured) if number else {}
                 self.fill()
                 if is_measured:
-                    yield archived, figures | self.operations(archived)
+                    results[archived] = figures | self.operations(archived)
+                    print_table(results, self.options.period)
+            progress.write_text(json.dumps({"layout": self.layout(), "periods": number + 1, "results": results}))
             print(f"bench: {archived + self.options.period:,} messages are stored", file=sys.stderr, flush=True)
 
 
@@ -209,16 +240,18 @@ def main() -> None:
     parser.add_argument("--period", type=int, default=2_000_000, help="the number of messages in each period")
     parser.add_argument("--rooms", type=int, default=20_000)
     parser.add_argument("--shards", type=int, default=12)
+    parser.add_argument("--data", type=pathlib.Path, help="keep the data here, and continue from what it holds")
+    parser.add_argument("--minutes", type=float, default=math.inf, help="begin no period after this time; needs --data")
     options = parser.parse_args()
     if any(size <= 0 or size % options.period for size in options.archived):
         parser.error("each size must be a multiple of --period")
     if options.period < 100_000 * options.shards:
         parser.error("--period must be at least 100,000 per shard, because nodes do not compact fewer archived rows")
-    with scratch() as folder:
-        results: dict[int, Figures] = {}
-        for archived, figures in Benchmark(options, folder).run():
-            results[archived] = figures
-            print_table(results, options.period)
+    if options.minutes < math.inf and not options.data:
+        parser.error("--minutes needs --data")
+    with contextlib.nullcontext(options.data.resolve()) if options.data else scratch() as folder:
+        folder.mkdir(exist_ok=True)
+        Benchmark(options, folder).run()
 
 
 if __name__ == "__main__":
