@@ -44,6 +44,24 @@ fn sessions_survive_isolation_until_the_lease_expires() {
     }
 }
 
+// Promise leases-expire: After a short lease, a failover may replace the rooms that the sessions read.
+#[test]
+fn sessions_close_when_a_short_lease_expires() {
+    let (mut state, clock) = started();
+    state.merge(fresh(), &clock);
+    for second in 1..=25 {
+        clock.advance(SECOND);
+        if (5..20).contains(&second) {
+            state.merge(isolated(20 - second), &clock);
+        }
+        assert_eq!(state.is_dead(&clock), second >= 20, "after {second} s");
+    }
+    state.merge(fresh(), &clock);
+    state.merge(isolated(1), &clock);
+    clock.advance(SECOND);
+    assert!(!state.is_dead(&clock), "the router itself reaches `meta`");
+}
+
 // Promise revoked-within-a-second.
 #[test]
 fn lease_requires_recent_updates_from_the_office_quorum() {

@@ -268,15 +268,20 @@ impl State {
     }
 
     /// Returns whether the state is so stale that sessions must be closed. The age is measured in uptime, so a forward
-    /// jump of the wall clock closes no session.
+    /// jump of the wall clock closes no session. A lease can be shorter than [`DIRECTORY_DEAD`], and then ends first.
     pub fn is_dead(&self, clock: &dyn Clock) -> bool {
         let by_meta = self.fresh.map(|fresh| fresh.uptime_elapsed(clock) < DIRECTORY_DEAD);
         by_meta.max(self.office.keeps_sessions(clock)) == Some(false)
+            || (self.office.is_lease_expired(clock) && self.lacks_meta(clock))
+    }
+
+    fn lacks_meta(&self, clock: &dyn Clock) -> bool {
+        self.age(clock).is_none_or(|age| age >= CONNECTED_GRACE)
     }
 
     /// Returns the office's isolation status, if this router currently relies on the office instead of `meta`.
     pub fn isolation(&self, clock: &dyn Clock) -> Option<IsolatedOffice> {
-        self.office.isolation(clock).filter(|_| self.age(clock).is_none_or(|age| age >= CONNECTED_GRACE))
+        self.office.isolation(clock).filter(|_| self.lacks_meta(clock))
     }
 
     /// Like [`Self::route`], but takes isolation into account. While the office is isolated, the leader of its first
