@@ -58,6 +58,8 @@ pub(super) struct Notes {
     pub(super) held_at: Option<Duration>,
     /// When each user's revocation was acked.
     pub(super) revoked: BTreeMap<usize, Duration>,
+    /// When the forced failover was approved.
+    pub(super) failover_start: Option<Duration>,
     /// Whether the forced failover is complete.
     pub(super) is_failed_over: bool,
     /// The last time at which no off-site replica of the office's shard had three voters after a failover.

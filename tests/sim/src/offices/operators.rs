@@ -123,6 +123,7 @@ async fn force_failover(story: Story, [first, second]: [&Client; 2], diary: &Dia
         }
     }
     note("OPERATOR forced failover");
+    diary.with(|notes| notes.failover_start = Some(now()));
     while !first.cluster_status().await.is_ok_and(|status| !status.unconfirmed && status.rescues.is_empty()) {
         sleep(PAUSE).await;
     }
