@@ -232,6 +232,8 @@ pub const KEPT_FOLLOWERS: u64 = 5;
 pub const STORED_REFUSALS: u64 = 5;
 /// The first level at which a message records where its Slack attachments begin.
 pub const SLACK_ATTACHMENTS: u64 = 5;
+/// The first level at which a restore also revokes the tokens of users who have no account.
+pub const UNKNOWN_USERS_REVOKED: u64 = 5;
 
 /// The newest level that this program supports.
 pub const NEWEST: u64 = LEVELS.len() as u64;

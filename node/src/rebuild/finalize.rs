@@ -362,6 +362,8 @@ impl Finalizer<'_> {
         if self.options.revoke_tokens {
             let not_before_s = self.options.now_us / 1_000_000 - TOKEN_LEEWAY_S;
             let people = ids(&store.rows(), Table::Person)?.into_iter().map(PersonId::from_bytes);
+            // The system user stands for those whose accounts were created after the restored time.
+            let people = people.chain([PersonId::SYSTEM]);
             actions.extend(people.map(|person| MetaAction::RevokePerson { person, not_before_s }));
         }
         actions.append(&mut self.profile_erasures(&store.rows())?);

@@ -21,7 +21,7 @@ use hansard_storage::{BackupKey, ChunkHead, LogEntry};
 use tokio::sync::{Mutex, watch};
 
 use super::attachments::AttachmentCopier;
-use super::erasures;
+use super::erasures::{self, Listed};
 use super::manifest::{Manifest, Shard};
 use super::pack::{PackWriter, StoredObject, Throttle};
 use super::point::{BackupPoint, find_unreachable, shards_of};
@@ -379,9 +379,8 @@ impl BackupRun<'_> {
         }
         // Finish the log first, so that its buffer is not held while the erasures are read.
         let log = log.finish().await?;
-        let from = self.baseline_size(baseline, shard, position.size).await?;
-        let (gone, unsaid) = erasures::between(self.record, shard, from, position.size).await?;
-        let faces = erasures::avatars_between(self.record, shard, from, position.size).await?;
+        let Listed { messages: gone, held_texts: unsaid, avatars: faces } =
+            self.erasures(baseline, shard, position.size).await?;
         let mut files = match baseline {
             ErasureBaseline::Until(newest) => newest.shard(shard).ok().and_then(|copy| copy.files),
             _ => None,
@@ -395,19 +394,31 @@ impl BackupRun<'_> {
         Ok((shard.to_string(), Shard { files, gone, unsaid, faces, from_start, rows, log, ..position }))
     }
 
-    /// Returns the audit log size up to which earlier backups list erasures.
-    async fn baseline_size(&self, baseline: &ErasureBaseline<'_>, shard: ShardId, current_size: u64) -> Result<u64> {
-        Ok(match baseline {
-            ErasureBaseline::Nothing if self.unreachable.contains(&self.record.cursor_shard(shard).await?) => 0,
-            // Backups in another repository may list erasures, if the cluster was restored or the backups were moved.
-            ErasureBaseline::Nothing => {
-                let cursors = self.record.cursors_in(shard).await?.into_iter();
-                let reached = cursors.filter(|cursor| takes_backups(&cursor.worker));
-                reached.map(|cursor| cursor.index).min().unwrap_or(current_size)
-            }
+    /// Finds the erasures among the first `size` entries of a shard that earlier backups do not list.
+    async fn erasures(&self, baseline: &ErasureBaseline<'_>, shard: ShardId, size: u64) -> Result<Listed> {
+        let from = match baseline {
+            // Other repositories may have older backups, if the cluster was restored or the backups were moved.
+            ErasureBaseline::Nothing => match erasures::all_legal(self.record, shard, size).await {
+                // Lost archived history must not prevent all backups.
+                Err(error) if is_transient(&error) => {
+                    tracing::warn!(%shard, %error, "cannot list earlier erasures; older backups can bring them back");
+                    self.scheduled_size(shard).await?.unwrap_or(size)
+                }
+                listed => return listed,
+            },
             ErasureBaseline::Until(newest) => newest.shard(shard).map_or(0, |shard| shard.size),
             ErasureBaseline::Unknown => 0,
-        })
+        };
+        erasures::between(self.record, shard, from, size).await
+    }
+
+    /// Returns the audit log size that all backup schedules have reached, if there are any.
+    async fn scheduled_size(&self, shard: ShardId) -> Result<Option<u64>> {
+        if self.unreachable.contains(&self.record.cursor_shard(shard).await?) {
+            return Ok(Some(0));
+        }
+        let cursors = self.record.cursors_in(shard).await?.into_iter();
+        Ok(cursors.filter(|cursor| takes_backups(&cursor.worker)).map(|cursor| cursor.index).min())
     }
 }
 

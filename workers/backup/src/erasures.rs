@@ -2,6 +2,7 @@
 //! earlier time does not bring erased content back.
 
 use std::collections::BTreeMap;
+use std::ops::Range;
 use std::time::Duration;
 
 use anyhow::{Context, Result};
@@ -24,16 +25,32 @@ const READ_CONCURRENCY: usize = 32;
 /// An upper bound on the time from a backup's start, which is in its id, to its backup point.
 const MAX_BACKUP_DURATION: Duration = Duration::from_secs(7 * 86_400);
 
+/// The erased content that a backup lists for one shard.
+pub(super) struct Listed {
+    pub(super) messages: Vec<ErasedMessages>,
+    pub(super) held_texts: Vec<ErasedHeldTexts>,
+    /// The users whose avatars were erased, each with the legal ground.
+    pub(super) avatars: BTreeMap<String, String>,
+}
+
+const ERASURES: [Kind; 4] = [Kind::Erased, Kind::UnsaidErased, Kind::EntryErased, Kind::ProfileErased];
+
 /// Finds the erasures and expiries among entries `from..to` of a shard's audit log.
-pub(super) async fn between(
-    record: &Record,
-    shard: ShardId,
-    from: u64,
-    to: u64,
-) -> Result<(Vec<ErasedMessages>, Vec<ErasedHeldTexts>)> {
+pub(super) async fn between(record: &Record, shard: ShardId, from: u64, to: u64) -> Result<Listed> {
+    find(record, shard, from..to, &[&ERASURES[..], &[Kind::Expired]].concat()).await
+}
+
+/// Finds the erasures on legal grounds among the first `size` entries of a shard's audit log.
+pub(super) async fn all_legal(record: &Record, shard: ShardId, size: u64) -> Result<Listed> {
+    let mut listed = find(record, shard, 0..size, &ERASURES).await?;
+    listed.messages.retain(|erased| erased.ground.is_some());
+    listed.held_texts.retain(|erased| erased.ground.is_some());
+    Ok(listed)
+}
+
+async fn find(record: &Record, shard: ShardId, range: Range<u64>, kinds: &[Kind]) -> Result<Listed> {
     let (mut messages, mut held_texts) = (Vec::new(), Vec::new());
-    let kinds = [Kind::Erased, Kind::Expired, Kind::UnsaidErased, Kind::EntryErased, Kind::ProfileErased];
-    let mut entries = record.entries(shard, from..to).select(kinds.map(Selector::Kind).to_vec());
+    let mut entries = record.entries(shard, range.clone()).select(kinds.iter().copied().map(Selector::Kind).collect());
     while let Some(entry) = entries.next().await? {
         if entry.header.kind == Kind::ProfileErased
             && let Some(MetaAction::Account(action)) = MetaCommand::of_entry(&entry).map(|command| command.action)
@@ -56,22 +73,15 @@ pub(super) async fn between(
             None => held_texts.push(ErasedHeldTexts { items: leaves(record, shard, &seqs).await?, ground }),
         }
     }
-    Ok((messages, held_texts))
+    Ok(Listed { messages, held_texts, avatars: avatars(record, shard, range).await? })
 }
 
-/// Returns the users whose avatars were erased in entries `from..to` of a shard's audit log, each with the legal
-/// ground.
-pub(super) async fn avatars_between(
-    record: &Record,
-    shard: ShardId,
-    from: u64,
-    to: u64,
-) -> Result<BTreeMap<String, String>> {
+async fn avatars(record: &Record, shard: ShardId, range: Range<u64>) -> Result<BTreeMap<String, String>> {
     let mut avatars = BTreeMap::new();
     if shard != ShardId::META {
         return Ok(avatars);
     }
-    let mut entries = record.entries(shard, from..to).select(vec![Selector::Kind(Kind::FaceErased)]);
+    let mut entries = record.entries(shard, range).select(vec![Selector::Kind(Kind::FaceErased)]);
     while let Some(entry) = entries.next().await? {
         if entry.header.kind == Kind::FaceErased
             && let Some(MetaAction::Account(action)) = MetaCommand::of_entry(&entry).map(|command| command.action)

@@ -8,7 +8,7 @@ use crate::base::ids::{PersonId, RequestId, ShardId, TokenHash};
 use crate::base::refusal::Refusal;
 use crate::crypto::envelope::Body;
 use crate::dedup::DedupRow;
-use crate::level::UNLIMITED_REVOCATIONS;
+use crate::level::{UNKNOWN_USERS_REVOKED, UNLIMITED_REVOCATIONS};
 use crate::limits::{MAX_REVOKED_TOKENS, REVOKE_COOLDOWN_S, REVOKED_TOKEN_GRACE_S, REVOKED_TOKEN_LIFE_S};
 use crate::lookup::leaf::{Leaf, at_time};
 use crate::meta::command::MetaAction;
@@ -94,6 +94,12 @@ pub(in crate::meta) fn revoke(
     if stage.get(Table::Person, person.as_bytes())?.is_none() {
         return Ok(Err(Refusal::PersonUnknown));
     }
+    raise_cutoff(stage, view, person, not_before_s, time_us);
+    push::remove_all(stage, person)?;
+    Ok(Ok(()))
+}
+
+fn raise_cutoff(stage: &mut Stage<'_>, view: &mut MetaView, person: PersonId, not_before_s: i64, time_us: i64) {
     let not_before_s = match not_before_s {
         0 => time_us.div_euclid(1_000_000) + 1,
         given => given,
@@ -103,8 +109,6 @@ pub(in crate::meta) fn revoke(
     epoch.not_before_s = epoch.not_before_s.max(not_before_s);
     stage.put(Table::Epoch, person.as_bytes(), Some(encode_epoch(epoch)));
     view.people.insert(person, epoch, view.revision + 1);
-    push::remove_all(stage, person)?;
-    Ok(Ok(()))
 }
 
 /// Raises a user's epoch after a change of role, zone or owner. Their sessions restart, but their tokens stay valid.
@@ -122,7 +126,13 @@ pub(super) fn was_revoked_recently(cx: &Cx<'_, '_>, person: PersonId) -> bool {
 
 /// Revokes all of a user's tokens. For another approver, this works once a day, and a repeat creates an approval
 /// request. Otherwise a single operator could keep the approver locked out.
+///
+/// Routers apply the cutoff of [`PersonId::SYSTEM`] to all users, including those who have no account yet.
 pub(in crate::meta) fn revoke_all_tokens(cx: &mut Cx<'_, '_>, person: PersonId, not_before_s: i64) -> Checked {
+    if person == PersonId::SYSTEM && cx.actor == person && cx.level >= UNKNOWN_USERS_REVOKED {
+        raise_cutoff(cx.stage, cx.view, person, not_before_s, cx.time_us);
+        return Ok(Ok(()));
+    }
     if was_revoked_recently(cx, person) && is_protected(cx, person)? {
         return match approvals::submit(cx, ApprovalAction::EndTokens(person))? {
             // The same request is already pending.

@@ -31,12 +31,13 @@ impl State {
     }
 
     /// Returns the second before which this user's tokens are revoked (0 if none are), and the user's highest known
-    /// epoch.
+    /// epoch. A restore revokes the tokens of all users, under the system user's id.
     pub fn person_revoked(&self, person: PersonId, clock: &dyn Clock) -> (i64, u64) {
         let Revocations { people, logins, .. } = &self.revocations;
+        let restored_s = people.get(&PersonId::SYSTEM).map_or(0, |revoked| revoked.not_before_s(clock));
         let revoked =
             [people.get(&person), logins.get(&person), self.office.revocation_of(person)].into_iter().flatten();
-        revoked.fold((0, 0), |(not_before_s, epoch), revoked| {
+        revoked.fold((restored_s, 0), |(not_before_s, epoch), revoked| {
             (revoked.not_before_s(clock).max(not_before_s), revoked.epoch().max(epoch))
         })
     }

@@ -15,7 +15,7 @@ fn sign_in(browser: &Browser, site: &str, name: &str) -> Page {
     page
 }
 
-fn command(token: &str, router: &str, args: &[&str]) -> Command {
+pub(crate) fn command(token: &str, router: &str, args: &[&str]) -> Command {
     let mut command = hansard();
     command.args(args).env("HANSARD_ROUTER", router).env("HANSARD_TOKEN", token);
     command
