@@ -10,6 +10,7 @@ use hansard_domain::{
     meta::{
         MetaAction, MetaCommand, MetaOutcome,
         deferred::{self, Deferred},
+        identity::AccountAction,
     },
     office, read,
 };
@@ -84,9 +85,17 @@ async fn forward(node: &ClusterMember, shard: &ShardHandle, waiting: Deferred) -
     let is_valid = session.is_none() || waiting.is_sign_in_valid(&node.host.meta()?.rows()).ok()?;
     let Deferred { index, actor, request, rule, action, .. } = waiting;
     let done = is_valid && commit(node, MetaCommand { rule, ..meta::command(node, actor, request, action) }).await?;
-    if !done && let Some((id, session)) = session {
-        // The office's routers already know the session, so revoke its token to notify them in the usual way.
-        let end = MetaAction::RevokeToken { token: id.to_string(), expires_s: session.expires_s() };
+    // A logout is checked after the commit, because any later logout finds the session in `meta`.
+    if let Some((id, session)) = session
+        && (!done || deferred::is_logged_out(&*node.view()?, &session))
+    {
+        let (request, end) = match done {
+            true => {
+                (RequestId::of_sign_out(*request.as_bytes()), MetaAction::Account(AccountAction::EndCredential(id)))
+            }
+            // The office's routers already know the session, so revoke its token to notify them in the usual way.
+            false => (request, MetaAction::RevokeToken { token: id.to_string(), expires_s: session.expires_s() }),
+        };
         commit(node, meta::command(node, PersonId::SYSTEM, request, end)).await?;
     }
     let (request, none) = (RequestId::from_bytes(node.random_bytes()), Content::default());

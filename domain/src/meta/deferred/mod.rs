@@ -12,7 +12,7 @@ mod tests;
 mod trial;
 
 pub use queue::Queue;
-pub use revocations::{LOCKED_OUT, Subject, revoked_activity_request};
+pub use revocations::{LOCKED_OUT, Subject, is_logged_out, logout_marker, revoked_activity_request};
 pub use rows::{Deferred, DeferredHead, MAX_DEFERRED, all, head};
 pub use trial::{Trial, dry_run, is_deferrable, trial};
 

@@ -101,6 +101,11 @@ pub enum SignInError {
 }
 
 impl SignInConfig {
+    /// Returns the lifetime of a browser session, in seconds.
+    pub fn browser_session_s(&self) -> i64 {
+        i64::try_from(self.browser_session_hours * 3_600).unwrap_or(i64::MAX)
+    }
+
     pub fn check(&self, router: &RouterConfig) -> Result<(), SignInError> {
         if !self.demo_people.is_empty() && !is_loopback(&router.ws_listen) {
             return Err(SignInError::OpenDemo(router.ws_listen.clone()));

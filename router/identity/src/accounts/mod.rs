@@ -16,7 +16,7 @@ use std::time::Duration;
 
 use hansard_domain::limits::DERIVED_TOKEN_LIFE_S;
 use hansard_domain::meta::compliance::policy::Zone;
-use hansard_domain::meta::deferred::LOCKED_OUT;
+use hansard_domain::meta::deferred::{LOCKED_OUT, logout_marker};
 use hansard_domain::meta::identity::{
     Account, AccountAction, Attribute, Attributes, Credential, CredentialKind, passkey_id, password_id,
 };
@@ -40,6 +40,9 @@ pub use secret::{PageToken, Secret, sha256};
 /// The maximum stored length of a session's or passkey's external id, in bytes. Identity providers stay below 50, and
 /// authenticators below 100.
 const MAX_NAME_BYTES: usize = 256;
+
+/// The name from which the identity provider's id in the audit log is derived.
+const PROVIDER: &str = "identity provider";
 
 /// Calls to `meta` about accounts and credentials.
 #[derive(Clone, Copy)]
@@ -264,6 +267,18 @@ impl<'a> Accounts<'a> {
         let call = Call::Operate(wire::Operate { request_id: bytes(request), command: Some(command) });
         // Revoking is an operator's command, but users may apply it to themselves.
         let who = Principal { operator: true, ..self.principal(holder)? };
+        self.upstream.call(Some(&who), Target::Meta, call).await.map(drop)
+    }
+
+    /// Records an identity provider's logout: see [`logout_marker`]. `life_s` is the lifetime of a browser session.
+    pub(crate) async fn record_logout(&self, request: RequestId, name: &str, life_s: i64) -> Result<(), Status> {
+        let token = wire::RevokeTokenId { token_id: logout_marker(name), expires_s: self.now_s() + life_s };
+        let command = Some(wire::operate::Command::RevokeToken(token));
+        let call = Call::Operate(wire::Operate { request_id: bytes(request), command });
+        // A logout need not name a known user, so the provider itself is the actor.
+        let provider =
+            Holder { person: PersonId::of_worker(PROVIDER), epoch: 0, account: Account::default(), notice: 0 };
+        let who = Principal { operator: true, ..provider.principal() };
         self.upstream.call(Some(&who), Target::Meta, call).await.map(drop)
     }
 

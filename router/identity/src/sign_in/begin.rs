@@ -57,7 +57,7 @@ pub(super) async fn begin_with_request_id(
     (holder, operator, provider_session): (&Holder, bool, &str),
     request: RequestId,
 ) -> Result<HeaderValue, Status> {
-    let life_s = i64::try_from(sign_in.config.browser_session_hours * 3_600).unwrap_or(i64::MAX);
+    let life_s = sign_in.config.browser_session_s();
     let (secret, _) = sign_in
         .identity
         .accounts()

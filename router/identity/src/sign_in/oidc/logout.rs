@@ -5,6 +5,7 @@ use hansard_domain::{CredentialId, RequestId};
 use hansard_proto::rpc::Status;
 
 use super::provider::OidcError;
+use crate::accounts::Holder;
 use crate::auth::{Claims, TokenRules};
 use crate::sign_in::SignIn;
 
@@ -53,11 +54,24 @@ impl SignedOut {
         if holder.is_none() && !self.subject.is_empty() {
             holder = accounts.known(sign_in.identity.auth.issuer(), &self.subject).await?;
         }
-        let Some(holder) = holder else { return Ok(()) };
+        // The sessions that `meta` knows must end even if this fails.
+        let recorded = self.record_for_offices(sign_in, holder.as_ref()).await;
+        let Some(holder) = holder else { return recorded };
         for id in self.sessions_to_end(&accounts.credentials(&holder, CredentialKind::Browser).await?) {
             accounts.end(&holder, RequestId::of_sign_out(sign_in.identity.entropy.id()), id).await?;
         }
-        Ok(())
+        recorded
+    }
+
+    /// Records the logout, so that an isolated office closes the user's new sessions when it reconnects.
+    async fn record_for_offices(&self, sign_in: &SignIn, holder: Option<&Holder>) -> Result<(), Status> {
+        let (identity, directory) = (&sign_in.identity, &sign_in.identity.directory);
+        let name = holder.map_or_else(|| self.session.clone(), |holder| holder.person.to_string());
+        if name.is_empty() || !directory.has_homes() || directory.isolation().is_some() {
+            return Ok(());
+        }
+        let request = RequestId::from_bytes(identity.entropy.id());
+        identity.accounts().record_logout(request, &name, sign_in.config.browser_session_s()).await
     }
 
     /// Selects the sessions to end. If no session has the token's session id, selects the sessions that began without

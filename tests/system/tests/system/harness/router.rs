@@ -18,10 +18,14 @@ pub struct ExtraRouter {
 }
 
 impl ExtraRouter {
-    /// Builds the router's command from the settings of the cluster's first router, free ports, and `args`.
+    /// Builds the router's command from the settings of the cluster's first router, free ports, and `args`. These may
+    /// name other settings.
     pub fn command(cluster: &Cluster, args: &[&str]) -> Command {
         let mut command = hansard();
-        command.arg("router").arg("--config").arg(cluster.data().join("dev/router1.toml"));
+        command.arg("router");
+        if !args.contains(&"--config") {
+            command.arg("--config").arg(cluster.data().join("dev/router1.toml"));
+        }
         for listen in ["--grpc-listen", "--ws-listen", "--metrics-listen"] {
             if !args.contains(&listen) {
                 command.args([listen, "127.0.0.1:0"]);

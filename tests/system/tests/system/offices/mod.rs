@@ -5,6 +5,7 @@ mod branches;
 mod dev_commands;
 mod failover;
 mod isolation;
+mod provider_logout;
 mod room_placement;
 
 use crate::harness::Cluster;
