@@ -9,7 +9,7 @@ use hansard_domain::limits::MAX_LINK_PREVIEWS;
 use hansard_domain::link_preview::{LinkPreview, link_target};
 use hansard_domain::meta::compliance::policy::{ContentAction, HookTarget, Policy, PolicySpec, Segments, Zone};
 use hansard_domain::read::link_preview::{self, NewLinks};
-use hansard_domain::{Action, Content, Outcome, RoomId, RuleId, read};
+use hansard_domain::{Action, Content, Entry, Outcome, PersonId, RoomId, RuleId, read};
 use hansard_policy::rules::Outbound;
 use hansard_proto::{cluster::v1 as wire, convert::bytes};
 use hansard_storage::{ShardRows, StoreError};
@@ -125,14 +125,36 @@ impl ShardHandle {
         let author = link_preview::author(&rows, room, target).map_err(unreadable)?;
         let Some(author) = author.filter(|_| self.level() >= LINK_PREVIEWS) else { return Ok(()) };
         let writer = self.rules.segments_of(&[author]).map_err(unreadable)?[0];
+        // An external user may have joined during the fetch.
+        let readers = self.room_policy.member_segments(&self.rules, &rows, self.epoch(), room).map_err(unreadable)?;
+        let policy = self.rules.policy().filter(|_| readers.has(Zone::Outside));
         for preview in &mut previews {
-            if self.is_blocked(&rows, room, writer, preview).map_err(unreadable)? {
+            if policy.as_ref().is_some_and(|policy| !is_public(policy, preview))
+                || self.is_blocked(&rows, room, writer, preview).map_err(unreadable)?
+            {
                 *preview = LinkPreview::blank(&preview.url);
             }
         }
         let action = Action::RecordPreviews { room, target, version };
         let command = self.system_command(action, &content_of(&previews), RuleId::WorkersPreviewLinks);
         self.put_system(command).await.map(drop)
+    }
+
+    /// Removes the previews of internal pages from entries for an external reader, who may have joined after they were
+    /// fetched.
+    pub(crate) fn hide_internal_previews(&self, reader: PersonId, entries: &mut [Entry]) -> Result<(), StoreError> {
+        let Some(policy) = self.rules.policy().filter(|_| !entries.is_empty()) else { return Ok(()) };
+        if !self.rules.segments_of(&[reader])?[0].has(Zone::Outside) {
+            return Ok(());
+        }
+        for entry in entries {
+            let Ok(content) = Content::decode(&entry.content) else { continue };
+            let Some(mut previews) = content.previews.as_deref().and_then(LinkPreview::parse_all) else { continue };
+            previews.retain(|preview| is_public(&policy, preview));
+            let previews = (!previews.is_empty()).then(|| LinkPreview::format_all(&previews));
+            entry.content = Content { previews, ..content }.encode();
+        }
+        Ok(())
     }
 
     /// Whether a content rule would stop the message's author from writing a preview's text in the room. A preview
@@ -152,6 +174,12 @@ impl ShardHandle {
         let readers = self.room_policy.member_segments(&self.rules, rows, self.epoch(), room)?;
         Ok(screen.evaluate(&found, writer, readers).is_some_and(|found| found.action != ContentAction::Log))
     }
+}
+
+/// Whether the policy lists a preview's host, and not as internal. A host that is no longer listed may have been internal.
+fn is_public(policy: &Policy, preview: &LinkPreview) -> bool {
+    let target = link_target(&preview.url).and_then(|url| HookTarget::allowing(&policy.spec().preview_hosts, &url));
+    target.is_some_and(|target| !target.internal)
 }
 
 /// Returns the time of the oldest message that gets previews. A policy applies only to messages sent under it, because

@@ -10,8 +10,8 @@ use crate::{
     backup,
     caller::{Caller, text},
     collection_export::export_one,
-    harness::{Cluster, Delivery, Receiver, eventually, hansard},
-    policy::activate_policy,
+    harness::{Cluster, Delivery, ExtraRouter, Receiver, eventually, hansard},
+    policy::{activate_policy, provision_groups},
     record::{export, lines},
 };
 
@@ -156,4 +156,37 @@ async fn link_previews_follow_the_policy_and_their_message() {
     world.deletion_hides_and_erasure_removes_previews(&folder.path().join("export")).await;
     run_and_approve(&world.cluster, &["audit", "retention", "set", "1s", "--room", &world.room]);
     eventually("the previews expire", || !world.bob.history_contains(&world.room, "Page ")).await;
+}
+
+// Promise barriers-hold.
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn external_user_who_joins_later_sees_no_previews_of_internal_pages() {
+    let cluster = Cluster::start(&["--nodes", "1", "--routers", "1", "--shards", "1"]);
+    let [wiki, news] = [(); 2].map(|()| Receiver::start());
+    wiki.respond(200, "<title>Layoff plan</title>");
+    news.respond(200, "<title>Weather</title>");
+    provision_groups(&cluster, &[("Sales", &["ann"])]);
+    let [alice, ann, gil] = ["alice", "ann", "gil"].map(|name| Caller::new(&cluster, name));
+    let room = ann.room("plans", "PUBLIC", &[]);
+    let hosts = (wiki.target(true) + &news.target(false)).replace("webhook_targets", "link_preview_hosts");
+    activate_policy(&cluster, &format!("outside_talks_to = ['sales']\nsegments.sales.groups = ['Sales']\n{hosts}"));
+    let root = ann.say(&room, "a thread");
+    let links = format!("http://{}/ http://{}/", wiki.address, news.address);
+    ann.ok("MessageService/SendMessage", json!({"room": room, "text": links, "threadSeq": root}));
+    eventually("the previews are recorded", || ann.history_contains(&room, "Layoff plan")).await;
+
+    alice.ok("AccountService/SetPersonZone", json!({"person": gil.id, "zone": "ZONE_OUTSIDE"}));
+    let request = json!({"room": room, "person": gil.id, "withHistory": true});
+    eventually("the request is accepted", || ann.refusal("PolicyService/AskRoomAccess", request.clone()).is_empty())
+        .await;
+    let ask: Value =
+        serde_json::from_str(&cluster.run("alice", 0, &["contact", "list", "--all", "--output", "json"])).unwrap();
+    cluster.run("alice", 0, &["contact", "allow", &gil.id, "--room", &room, "--ask", &text(&ask["id"]), "--history"]);
+    let dmz = ExtraRouter::start(&cluster, &["--zone", "dmz"]);
+    let gil = Caller { router: dmz.router.clone(), ..gil };
+    let history = || gil.call("MessageService/ListHistory", json!({"room": room})).1.to_string();
+    eventually("the external user reads the history", || history().contains("Weather")).await;
+    let thread = |who: &Caller| who.ok("MessageService/ListThread", json!({"room": room, "rootSeq": root})).to_string();
+    assert!(!gil.history_contains(&room, "Layoff") && ann.history_contains(&room, "Layoff"));
+    assert!(thread(&gil).contains("Weather") && !thread(&gil).contains("Layoff") && thread(&ann).contains("Layoff"));
 }

@@ -96,10 +96,10 @@ pub(super) async fn unread(cx: &ReadContext<'_>, params: &wire::ReadUnread) -> R
 }
 
 pub(super) async fn thread(cx: &ReadContext<'_>, params: &wire::ReadThread) -> Result<wire::ThreadPage, Status> {
-    let (person, room, root) = (cx.caller.person, id_of_bytes("room", &params.room)?, params.root_seq);
+    let (room, root) = (id_of_bytes("room", &params.room)?, params.root_seq);
     let (limit, after, before) = (limit(params.limit), params.after_seq, params.before_seq);
     let request = HistoryRequest { after, before, limit, limit_bytes: MAX_PAGE_BYTES, from_now: false };
-    let page = cx.room(room, move |rows| read::thread(rows, person, room, root, &request)).await?;
+    let page = cx.thread(room, root, request).await?;
     Ok(wire::ThreadPage {
         entries: page.entries.iter().map(Into::into).collect(),
         from_seq: page.from,

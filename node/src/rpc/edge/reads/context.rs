@@ -5,7 +5,11 @@ use std::sync::{
     atomic::{AtomicUsize, Ordering},
 };
 
-use hansard_domain::{Refusal, RoomId, meta::MetaView};
+use hansard_domain::{
+    Refusal, RoomId,
+    meta::MetaView,
+    read::{self, HistoryRequest, ThreadPage},
+};
 use hansard_proto::{cluster::v1 as wire, reason, rpc::Status, status};
 use hansard_storage::{ShardRows, StoreError};
 use tonic::Code;
@@ -58,6 +62,19 @@ impl ReadContext<'_> {
             if rules.is_visible_to(rows, person, room, false)? { read(rows) } else { Ok(Err(Refusal::RoomUnknown)) }
         };
         self.read(&shard, read_if_visible).await
+    }
+
+    /// Reads a page of a thread, as the caller may see it.
+    pub(crate) async fn thread(&self, room: RoomId, root: u64, request: HistoryRequest) -> Result<ThreadPage, Status> {
+        let (shard, person) = (self.shard()?, self.caller.person);
+        let query = move |rows: &ShardRows| {
+            let mut result = read::thread(rows, person, room, root, &request)?;
+            if let Ok(page) = &mut result {
+                shard.hide_internal_previews(person, &mut page.entries)?;
+            }
+            Ok(result)
+        };
+        self.room(room, query).await
     }
 
     pub(super) async fn read<T: Send + 'static>(

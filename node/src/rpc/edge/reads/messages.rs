@@ -53,12 +53,11 @@ impl Read for v1::ListUnreadRequest {
 
 impl Read for v1::ListThreadRequest {
     async fn read(self, cx: &ReadContext<'_>) -> Result<v1::ListThreadResponse, Status> {
-        let (person, room, root) =
-            (cx.caller.person, fields::room(&self.room)?, fields::seq("root_seq", self.root_seq)?);
+        let (room, root) = (fields::room(&self.room)?, fields::seq("root_seq", self.root_seq)?);
         let (limit, after, before) = (fields::page_size(self.page_size)? as usize, self.after_seq, self.before_seq);
         fields::single_direction(after, before)?;
         let request = HistoryRequest { after, before, limit, limit_bytes: MAX_PAGE_BYTES, from_now: false };
-        let page = cx.room(room, move |rows| read::thread(rows, person, room, root, &request)).await?;
+        let page = cx.thread(room, root, request).await?;
         if cx.caller.is_restricted {
             return Ok(v1::ListThreadResponse::default());
         }

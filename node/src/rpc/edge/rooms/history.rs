@@ -93,9 +93,15 @@ pub(crate) fn query(
         from_now: params.from_now,
     };
     let shard = shard.clone();
-    Ok(move |rows: &ShardRows| match shard.is_visible_to(rows, person, room, false)? {
-        true => shard.history(rows, person, room, request),
-        false => Ok(Err(Refusal::RoomUnknown)),
+    Ok(move |rows: &ShardRows| {
+        if !shard.is_visible_to(rows, person, room, false)? {
+            return Ok(Err(Refusal::RoomUnknown));
+        }
+        let mut result = shard.history(rows, person, room, request)?;
+        if let Ok(page) = &mut result {
+            shard.hide_internal_previews(person, &mut page.entries)?;
+        }
+        Ok(result)
     })
 }
 
