@@ -12,7 +12,7 @@ use crate::base::refusal::Refusal;
 use crate::lookup::listing::Listing;
 use crate::lookup::{events, mark};
 use crate::model::acknowledgement::Acknowledgement;
-use crate::model::content::Content;
+use crate::model::content::{Content, seqs};
 use crate::model::entry::Entry;
 use crate::model::member::Member;
 use crate::model::room::{Notify, Room, Visibility};
@@ -65,8 +65,12 @@ pub fn notified<R: Rows>(
 ) -> Result<BTreeSet<PersonId>, R::Error> {
     let mut rooms = BTreeMap::new();
     let mut people = BTreeSet::new();
-    for header in entries.iter().map(|entry| &entry.header).filter(|header| !header.is_imported()) {
+    for entry in entries.iter().filter(|entry| !entry.header.is_imported()) {
+        let header = &entry.header;
         let (Some(room), Some(seq)) = (header.room, header.seq) else { continue };
+        if let Some(newest) = newest_erased(entry) {
+            people.extend(members_with_unread(rows, room, newest)?);
+        }
         if let (Kind::Redaction, Some(target)) = (header.kind, header.target) {
             people
                 .extend(members_with_unread(rows, room, target)?.into_iter().filter(|person| *person != header.actor));
@@ -138,6 +142,12 @@ pub fn reminders_between<R: Rows>(rows: &R, from_us: i64, until_us: i64) -> Resu
 pub fn is_imposed<R: Rows>(rows: &R, reminder: &Reminder) -> Result<bool, R::Error> {
     let row = rows.get(Table::Acknowledgement, &keys::acknowledgement(reminder.room, reminder.seq, reminder.person))?;
     Ok(Acknowledgement::stored(Table::Acknowledgement, row).is_some_and(|it| it.time_us == reminder.remind_us))
+}
+
+/// Returns the highest seq that an entry has erased on a legal ground.
+fn newest_erased(entry: &RecordEntry) -> Option<u64> {
+    let content = (entry.header.kind == Kind::Erased).then(|| entry.content())??;
+    seqs(&Content::decode(&content).ok()?.gone?)?.into_iter().max()
 }
 
 /// Returns the members of a DM or group DM who have not read a message, and so may have a notification for it.
@@ -242,5 +252,20 @@ mod tests {
         assert_eq!(effects(&world), [0; 4]);
         assert_eq!(world.run_at(IMPORTS, ANN, Action::SendMessage { room: ROOM }, &text), Ok(5));
         assert_eq!(effects(&world), [1; 4]);
+    }
+
+    // Promise erased-is-gone.
+    #[test]
+    fn erasure_wakes_the_recipient_of_an_unread_direct_message() {
+        let mut world = World::empty();
+        let create = Action::CreateRoom { room: ROOM, visibility: Visibility::Direct, peer: Some(BOB) };
+        assert_eq!(world.run(ANN, create, &Content::default()), Ok(1));
+        assert_eq!(world.say(ANN, "a diagnosis"), Ok(2));
+        let from = world.shard.record_size();
+        let gone = Content { gone: Some("2".into()), reason: Some("GDPR 17".into()), ..Content::default() };
+        assert_eq!(world.run_at(2, ANN, Action::Erase { room: ROOM, holds: 0, changed: u64::MAX }, &gone), Ok(3));
+        let Ok(entries) = record(&world.rows, SHARD, from, MAX_PAGE, MAX_PAGE_BYTES);
+        let Ok(woken) = notified(&world.rows, &entries, |_| Ok(Some(0)));
+        assert!(woken.contains(&BOB));
     }
 }
