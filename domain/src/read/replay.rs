@@ -10,6 +10,7 @@ use crate::audit_log::record::Header;
 use crate::base::ids::{PersonId, RequestId, RoomId, ShardId};
 use crate::base::kind::Kind;
 use crate::base::refusal::Refusal;
+use crate::crypto::envelope::{Body, Envelope};
 use crate::dedup::requests;
 use crate::level::NEWEST;
 use crate::limits::MAX_PAGE_BYTES;
@@ -52,7 +53,9 @@ pub fn lost<R: Rows>(rows: &R, shard: ShardId, from: u64) -> Result<(Vec<LostEnt
     let page = record(rows, shard, from, PAGE, MAX_PAGE_BYTES)?;
     let (next, mut found) = (from + page.len() as u64, Vec::new());
     for entry in page {
-        let Header { room: Some(room), seq: Some(_), actor, kind, target, .. } = entry.header else { continue };
+        let entry = if entry.header.seq.is_some() { Some(entry) } else { held_request(rows, entry)? };
+        let Some(entry) = entry else { continue };
+        let Header { room: Some(room), actor, kind, target, .. } = entry.header else { continue };
         // The surviving shard does its own maintenance, and scans files again.
         if actor == PersonId::SYSTEM || kind == Kind::FileJudged {
             continue;
@@ -70,6 +73,28 @@ pub fn lost<R: Rows>(rows: &R, shard: ShardId, from: u64) -> Result<(Vec<LostEnt
         });
     }
     Ok((found, next))
+}
+
+/// If `entry` holds a request for review that nobody has decided, returns the entry that the request would have made.
+fn held_request<R: Rows>(rows: &R, entry: RecordEntry) -> Result<Option<RecordEntry>, R::Error> {
+    if entry.header.kind != Kind::ContentFound || !was_held(&entry.header) {
+        return Ok(None);
+    }
+    let item = super::review(rows, entry.header.index)?.filter(|item| item.decided.is_none());
+    let (Some(item), Body::Kept { salt, .. }) = (item, entry.body) else { return Ok(None) };
+    let (kind, target) = match item.action {
+        Action::SendMessage { .. } => (Kind::Message, None),
+        Action::Reply { target, .. } => (Kind::Reply, Some(target)),
+        Action::EditMessage { target, .. } => (Kind::Edit, Some(target)),
+        _ => (Kind::ContentFound, None),
+    };
+    let body = Body::Kept { salt, content: Envelope::clear(item.held) };
+    Ok(Some(RecordEntry { header: Header { kind, target, person: None, ..entry.header }, body, ..entry }))
+}
+
+/// Whether a lost request was waiting for a review. Holding it again then recovers it.
+pub fn was_held(header: &Header) -> bool {
+    header.rule == RuleId::ContentIsHeld.number()
 }
 
 #[derive(Clone, PartialEq, Eq, Debug)]
@@ -101,6 +126,7 @@ impl<R: Rows> Survivor<'_, R> {
         }
         let request = match self.find_outcome(room, header)? {
             (_, Some(Outcome::Committed { .. })) => return Ok(Plan::Present),
+            (_, Some(Outcome::Refused(Refusal::HeldForReview))) if was_held(header) => return Ok(Plan::Present),
             (_, Some(Outcome::Refused(refusal))) => return Ok(refused(refusal)),
             (request, None) => request,
         };

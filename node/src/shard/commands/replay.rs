@@ -52,6 +52,9 @@ impl ShardHandle {
             // The sender's device has already resent the request.
             Ok(Outcome::Committed { .. } | Outcome::Refused(Refusal::RequestReused)) => Ok(Plan::Present),
             Ok(Outcome::Refused(Refusal::PolicyChanged)) => Err(ProposeError::Unknown { reason: "the policy changed" }),
+            Err(ProposeError::RefusedWithNote { refusal: Refusal::HeldForReview, .. }) if replay::was_held(header) => {
+                Ok(plan)
+            }
             Ok(Outcome::Refused(refusal)) | Err(ProposeError::RefusedWithNote { refusal, .. }) => {
                 Ok(replay::refused(refusal))
             }

@@ -7,6 +7,7 @@ use serde_json::Value;
 use tokio::time::timeout;
 
 use crate::harness::{BANGALORE, BOSTON, Cluster, DENVER, TEST_TIMEOUT, eventually, hansard};
+use crate::policy::activate_policy;
 use crate::record::{export, lines};
 
 pub(crate) fn printed(output: &Output) -> String {
@@ -71,6 +72,7 @@ async fn one_failed_link_is_relayed_and_a_strict_office_never_acks_in_isolation(
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn provisional_messages_survive_on_a_device_or_on_the_offices_disks() {
     let cluster = &Cluster::start(&["--offices", "--no-files", "--no-push"]);
+    activate_policy(cluster, "content = [{ name = 'Projects', words = ['falcon'], answer = 'hold' }]");
     let carol = |line: &str| run(cluster, "carol", BANGALORE, line);
     let seq = |line: &str| json(cluster, "carol", BANGALORE, line)["seq"].as_str().unwrap().to_owned();
     let room = carol("room create plans").trim().to_owned();
@@ -93,6 +95,7 @@ async fn provisional_messages_survive_on_a_device_or_on_the_offices_disks() {
     until_status_shows(cluster, BANGALORE, "ISOLATED").await;
     assert!(carol(&format!("send {room} on-the-disks")).contains("provisional"));
     run(cluster, "erin", BANGALORE, &format!("send {room} revoked"));
+    assert!(printed(&cluster.try_run("carol", BANGALORE, &["send", &room, "falcon"])).contains("HELD_FOR_REVIEW"));
     carol(&format!("redact {room} {password}"));
     assert!(carol(&format!("room remove {room} bob")).contains("the office boston has not received"));
     carol(&format!("scheduled cancel {room} {cancelled}"));
@@ -122,8 +125,8 @@ async fn provisional_messages_survive_on_a_device_or_on_the_offices_disks() {
     assert_eq!(carol("scheduled").matches("SCHEDULE_UNCONFIRMED").count(), 2);
 
     let (first, second) = (recover(), recover());
-    assert!(first.status.success() && printed(&first).contains("6 recovered, 1 already present"), "{first:?}");
-    assert!(second.status.success() && printed(&second).contains("0 recovered, 7 already present"), "{second:?}");
+    assert!(first.status.success() && printed(&first).contains("7 recovered, 1 already present"), "{first:?}");
+    assert!(second.status.success() && printed(&second).contains("0 recovered, 8 already present"), "{second:?}");
     let folder = tempfile::tempdir().unwrap();
     eventually("the revoked author is recorded once", || {
         export(cluster, folder.path(), &[]);
@@ -138,6 +141,11 @@ async fn provisional_messages_survive_on_a_device_or_on_the_offices_disks() {
     assert_eq!(messages.map(shown).collect::<Vec<_>>(), expected.map(|(text, is)| (text.to_owned(), is)));
     assert_eq!(cluster.try_run("bob", BOSTON, &["send", &room, "still here?"]).status.code(), Some(6));
     assert!(!cluster.try_run("frank", BOSTON, &["send", "general", "still here?"]).status.success());
+    run(cluster, "operator1", BOSTON, "audit case open 7 Supervision");
+    run(cluster, "operator1", BOSTON, &format!("audit scope give alice --case 7 --room {room}"));
+    approve_open_request(cluster);
+    let held = run(cluster, "alice", BOSTON, "audit queue list --case 7 --reason daily");
+    assert_eq!(held.matches("falcon").count(), 1, "{held}");
     carol(&format!("scheduled confirm {room} {wanted}"));
     let scheduled = carol("scheduled");
     assert!(scheduled.contains("wanted") && !scheduled.contains("cancelled"), "{scheduled}");
