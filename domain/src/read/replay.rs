@@ -75,7 +75,7 @@ pub fn lost<R: Rows>(rows: &R, shard: ShardId, from: u64) -> Result<(Vec<LostEnt
     Ok((found, next))
 }
 
-/// If `entry` holds a request for review that nobody has decided, returns the entry that the request would have made.
+/// If `entry` holds a request that still waits for its review, returns the entry that the request would have made.
 fn held_request<R: Rows>(rows: &R, entry: RecordEntry) -> Result<Option<RecordEntry>, R::Error> {
     if entry.header.kind != Kind::ContentFound || !was_held(&entry.header) {
         return Ok(None);

@@ -176,7 +176,7 @@ impl ShardHandle {
     }
 }
 
-/// Whether the policy lists a preview's host, and not as internal. A host that is no longer listed may have been internal.
+/// Whether the policy lists a preview's host, and not as internal. An unlisted host may once have been internal.
 fn is_public(policy: &Policy, preview: &LinkPreview) -> bool {
     let target = link_target(&preview.url).and_then(|url| HookTarget::allowing(&policy.spec().preview_hosts, &url));
     target.is_some_and(|target| !target.internal)

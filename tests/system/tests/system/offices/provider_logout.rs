@@ -1,5 +1,5 @@
-//! An identity provider's logout reaches one office, while another is isolated. This needs a cluster of its own, because
-//! its routers trust another issuer.
+//! An identity provider's logout reaches one office, while another is isolated. This needs a cluster of its own,
+//! because its routers trust another issuer.
 
 use crate::harness::{Browser, Cluster, ExtraRouter, Provider, eventually, get};
 use crate::sign_in::command;
