@@ -1,6 +1,6 @@
 # syntax=docker/dockerfile:1
 # Nodes, routers and workers all use this image. Build it from the repository root:
-#   docker build -f deploy/Dockerfile -t hansard:0.4.0 .
+#   docker build -f deploy/Dockerfile -t hansard:0.5.0 .
 
 FROM rust:1.95-slim-bookworm AS build
 # Versions are not pinned, because Debian removes a version when it publishes a fix.

@@ -5,7 +5,7 @@
 name: hansard
 services:
   hansard:
-    image: ${HANSARD_IMAGE:-hansard:0.4.0}
+    image: ${HANSARD_IMAGE:-hansard:0.5.0}
     build:
       context: ..
       dockerfile: deploy/Dockerfile

@@ -74,7 +74,7 @@ spec:
           type: RuntimeDefault
       containers:
         - name: recover
-          image: hansard:0.4.0
+          image: hansard:0.5.0
           imagePullPolicy: IfNotPresent
           # Replace each NAME with one of the two responsible operators, whom the audit log records permanently. The
           # first run only reports what would be lost, and prints a confirmation code. To recover, run the Job again

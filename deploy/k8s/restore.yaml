@@ -57,7 +57,7 @@ spec:
           type: RuntimeDefault
       containers:
         - name: restore
-          image: hansard:0.4.0
+          image: hansard:0.5.0
           imagePullPolicy: IfNotPresent
           # Set the backup store. Replace each NAME with one of the two responsible operators, whom the audit log
           # records permanently. The placeholders are rejected.

@@ -10,7 +10,7 @@ from namespace import IMAGE, Namespace
 from servers import S3_CREDENTIALS
 
 PAGE = "install-kubernetes"
-CHART = "hansard-chart-0.4.0.tgz"
+CHART = "hansard-chart-0.5.0.tgz"
 ZONES = "zones: [zone-a, zone-b, zone-c]\n"
 # Lets all pods of a zone or an office fit on a machine with two cores.
 SMALL_REQUESTS = {part: {"resources": {"requests": {"cpu": "300m"}}} for part in ("nodes", "routers")}
@@ -36,7 +36,7 @@ def write_values(*, has_zones: bool = False, image: str = IMAGE, extra: str = ""
     """Writes the manual's values, followed by `values` and by the YAML in `extra`."""
     extra = "".join(f"{key}: {json.dumps(value)}\n" for key, value in values.items()) + extra
     # A null class selects the cluster's default.
-    replacements = {"REGISTRY/hansard:0.4.0": image, "fast-ssd": "null", ZONES: ZONES if has_zones else ""}
+    replacements = {"REGISTRY/hansard:0.5.0": image, "fast-ssd": "null", ZONES: ZONES if has_zones else ""}
     pathlib.Path("values.yaml").write_text(manual(PAGE, "storageClass:", replacements) + extra)
 
 
@@ -93,7 +93,7 @@ def with_kustomize() -> Namespace:
     namespace = create_secrets()
     overlay = pathlib.Path("deploy/k8s/overlays/production")
     overlay.mkdir()
-    text = manual(PAGE, "kind: Kustomization", {"REGISTRY/": "", "0.4.0": "test"})
+    text = manual(PAGE, "kind: Kustomization", {"REGISTRY/": "", "0.5.0": "test"})
     (overlay / "kustomization.yaml").write_text(f"{text}  - {json.dumps(shrink_cpu_requests())}\n")
     run(manual(PAGE, "apply -k"))
     namespace.wait_for_rollouts()

@@ -5,7 +5,7 @@
 host: ""
 
 # The image in your registry, preferably with a digest: registry.example.com/hansard@sha256:…
-image: hansard:0.4.0
+image: hansard:0.5.0
 # Credentials for a private registry: [{name: my-registry}]
 imagePullSecrets: []
 

@@ -32,7 +32,7 @@ def in_namespaces(script: str) -> str:
 
 def deploy() -> list[Namespace]:
     """Installs the offices. Cluster IPs stand in for their load balancers."""
-    values = manual(PAGE, "networks:", {"REGISTRY/hansard:0.4.0": IMAGE, "fast-ssd": "null"})
+    values = manual(PAGE, "networks:", {"REGISTRY/hansard:0.5.0": IMAGE, "fast-ssd": "null"})
     pathlib.Path("values.yaml").write_text(values)
     for office, machine in OFFICES.items():
         pin = {"nodeSelector": {"kubernetes.io/hostname": machine}}

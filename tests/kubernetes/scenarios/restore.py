@@ -24,7 +24,7 @@ def write_values(extra: str = "") -> None:
 
 def apply_recovery_job(volume: str, *arguments: str) -> None:
     arguments = ("--by=first operator", "--by=second operator", *arguments)
-    replacements = {"hansard:0.4.0": IMAGE, "--by=NAME, --by=NAME": ", ".join(arguments), ": VOLUME": f": {volume}"}
+    replacements = {"hansard:0.5.0": IMAGE, "--by=NAME, --by=NAME": ", ".join(arguments), ": VOLUME": f": {volume}"}
     # The optional lines for the cluster key are enabled.
     text = re.sub(r"#(- .*key)", r"\1", pathlib.Path("deploy/k8s/recover.yaml").read_text())
     run("kubectl apply -f -", substitute(text, replacements))

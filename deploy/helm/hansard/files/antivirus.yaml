@@ -109,7 +109,7 @@ spec:
         envFrom:
         - configMapRef:
             name: hansard-scan
-        image: hansard:0.4.0
+        image: hansard:0.5.0
         imagePullPolicy: IfNotPresent
         name: files
         resources:
@@ -203,7 +203,7 @@ spec:
         envFrom:
         - configMapRef:
             name: hansard-scan
-        image: hansard:0.4.0
+        image: hansard:0.5.0
         imagePullPolicy: IfNotPresent
         livenessProbe:
           failureThreshold: 6

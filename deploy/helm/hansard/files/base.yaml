@@ -211,7 +211,7 @@ spec:
         envFrom:
         - configMapRef:
             name: hansard-router
-        image: hansard:0.4.0
+        image: hansard:0.5.0
         imagePullPolicy: IfNotPresent
         lifecycle:
           preStop:
@@ -369,7 +369,7 @@ spec:
         envFrom:
         - configMapRef:
             name: hansard-node
-        image: hansard:0.4.0
+        image: hansard:0.5.0
         imagePullPolicy: IfNotPresent
         livenessProbe:
           failureThreshold: 6

@@ -79,7 +79,7 @@ spec:
             configMapKeyRef:
               key: HANSARD_NODES
               name: hansard-scan
-        image: hansard:0.4.0
+        image: hansard:0.5.0
         imagePullPolicy: IfNotPresent
         name: files
         resources:
@@ -171,7 +171,7 @@ spec:
         envFrom:
         - configMapRef:
             name: hansard-scan
-        image: hansard:0.4.0
+        image: hansard:0.5.0
         imagePullPolicy: IfNotPresent
         livenessProbe:
           failureThreshold: 6

@@ -105,7 +105,7 @@ spec:
         envFrom:
         - configMapRef:
             name: hansard-router
-        image: hansard:0.4.0
+        image: hansard:0.5.0
         imagePullPolicy: IfNotPresent
         lifecycle:
           preStop:

@@ -7,4 +7,4 @@ resources:
   - router.yaml
 images:
   - name: hansard
-    newTag: 0.4.0
+    newTag: 0.5.0

@@ -13,4 +13,4 @@ patches:
       - {op: replace, path: /spec/template/spec/containers/0/args, value: [worker, files]}
 images:
   - name: hansard
-    newTag: 0.4.0
+    newTag: 0.5.0

@@ -10,4 +10,4 @@ patches:
   - patch: '{$patch: delete, apiVersion: batch/v1, kind: CronJob, metadata: {name: hansard-backup, namespace: hansard}}'
 images:
   - name: hansard
-    newTag: 0.4.0
+    newTag: 0.5.0

@@ -8,4 +8,4 @@ resources:
   - backup.yaml
 images:
   - name: hansard
-    newTag: 0.4.0
+    newTag: 0.5.0

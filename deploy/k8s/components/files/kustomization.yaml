@@ -17,4 +17,4 @@ patches:
             configMapKeyRef: {name: hansard-scan, key: HANSARD_FILES}
 images:
   - name: hansard
-    newTag: 0.4.0
+    newTag: 0.5.0

@@ -6,4 +6,4 @@ resources:
   - search.yaml
 images:
   - name: hansard
-    newTag: 0.4.0
+    newTag: 0.5.0
