@@ -5,7 +5,7 @@ use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use anyhow::{Context, Result};
-use hansard_client::v1::RoomFilter;
+use hansard_client::v1::{GetClusterStatusResponse, NodeState, RoomFilter};
 use hansard_client::{Client, Config};
 use hansard_command::{files, print};
 use serde::Serialize;
@@ -50,6 +50,13 @@ pub(super) struct ClusterInfo {
     pub(super) for_load_tests: bool,
     /// The ids of the demo rooms by name, in a cluster with offices.
     pub(super) rooms: Option<BTreeMap<&'static str, String>>,
+}
+
+/// Returns the node ids by name. A restored cluster also lists the decommissioned nodes that had the same names.
+pub(super) fn node_ids(status: &GetClusterStatusResponse) -> BTreeMap<String, u64> {
+    let (former, current): (Vec<_>, Vec<_>) =
+        status.nodes.iter().partition(|node| node.state() == NodeState::Decommissioned);
+    former.into_iter().chain(current).map(|node| (node.name.clone(), node.id)).collect()
 }
 
 /// Waits until every router can list the rooms of the user with `token`, and every shard has a leader.
@@ -99,7 +106,7 @@ async fn probe(url: &str, token: &str, nodes: usize) -> Result<Option<ClusterInf
     let has_room = has_example_room(&client).await?;
     let status = client.cluster_status().await?;
     let all_have_leader = !status.shards.is_empty() && status.shards.iter().all(|shard| shard.leader != 0);
-    let ids: BTreeMap<String, u64> = status.nodes.into_iter().map(|node| (node.name, node.id)).collect();
+    let ids = node_ids(&status);
     if !all_have_leader || ids.len() < nodes {
         return Ok(None);
     }
@@ -205,4 +212,20 @@ pub(super) fn write(
         std::fs::create_dir_all(parent).with_context(|| format!("cannot create the directory {}", parent.display()))?;
     }
     files::write_private(path, &serde_json::to_vec_pretty(&file)?)
+}
+
+#[cfg(test)]
+mod tests {
+    use hansard_client::v1::Node;
+
+    use super::*;
+
+    #[test]
+    fn name_refers_to_the_current_node_and_not_to_its_predecessors() {
+        let node = |id, state: NodeState| Node { id, name: "node1".into(), state: state.into(), ..Node::default() };
+        let nodes =
+            vec![node(1, NodeState::Decommissioned), node(2, NodeState::Active), node(3, NodeState::Decommissioned)];
+        let status = GetClusterStatusResponse { nodes, ..GetClusterStatusResponse::default() };
+        assert_eq!(node_ids(&status)["node1"], 2);
+    }
 }

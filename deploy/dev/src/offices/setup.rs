@@ -92,7 +92,7 @@ impl DemoSetup {
             let rooms = self.make_rooms().await?;
             self.rooms.get_or_init(|| rooms);
         }
-        let ids = status.nodes.into_iter().map(|node| (node.name, node.id)).collect();
+        let ids = ready::node_ids(&status);
         Ok(ClusterInfo { ids, has_room: true, for_load_tests: status.for_load_tests, rooms: self.rooms().cloned() })
     }
 
