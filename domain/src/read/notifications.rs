@@ -64,16 +64,16 @@ pub fn notified<R: Rows>(
     subscribed_us: impl Fn(PersonId) -> Result<Option<i64>, R::Error>,
 ) -> Result<BTreeSet<PersonId>, R::Error> {
     let mut rooms = BTreeMap::new();
-    let mut people = BTreeSet::new();
+    let mut removals: BTreeMap<RoomId, Removals> = BTreeMap::new();
     for entry in entries.iter().filter(|entry| !entry.header.is_imported()) {
         let header = &entry.header;
         let (Some(room), Some(seq)) = (header.room, header.seq) else { continue };
         if let Some(newest) = newest_erased(entry) {
-            people.extend(members_with_unread(rows, room, newest)?);
+            let erased = &mut removals.entry(room).or_default().erased;
+            *erased = newest.max(*erased);
         }
         if let (Kind::Redaction, Some(target)) = (header.kind, header.target) {
-            people
-                .extend(members_with_unread(rows, room, target)?.into_iter().filter(|person| *person != header.actor));
+            removals.entry(room).or_default().deleted.push((target, header.actor));
         }
         if !header.kind.is_message() && header.kind != Kind::AcknowledgementAsked {
             continue;
@@ -81,6 +81,10 @@ pub fn notified<R: Rows>(
         let (_, last, is_addressed) = rooms.entry(room).or_insert((seq, seq, false));
         *last = seq;
         *is_addressed |= header.kind != Kind::Message || rows.get(Table::Mentions, &keys::event(room, seq))?.is_some();
+    }
+    let mut people = BTreeSet::new();
+    for (id, removals) in removals {
+        people.extend(removals.members_to_wake(rows, id, &subscribed_us)?);
     }
     for (id, (first, last, is_addressed)) in rooms {
         let Some(room) = super::room(rows, id)? else { continue };
@@ -150,15 +154,48 @@ fn newest_erased(entry: &RecordEntry) -> Option<u64> {
     seqs(&Content::decode(&content).ok()?.gone?)?.into_iter().max()
 }
 
-/// Returns the members of a DM or group DM who have not read a message, and so may have a notification for it.
-fn members_with_unread<R: Rows>(rows: &R, id: RoomId, seq: u64) -> Result<Vec<PersonId>, R::Error> {
-    let mut people = Vec::new();
-    if super::room(rows, id)?.is_some_and(|room| is_dm_or_group_dm(&room)) {
-        for member in super::current_members(rows, id)? {
-            people.extend((mark::of(rows, member.person, id)? < seq).then_some(member.person));
+/// The messages that were removed from a room.
+#[derive(Default)]
+struct Removals {
+    /// The highest seq that was erased, or 0.
+    erased: u64,
+    /// The deleted seqs, each with the user who deleted it.
+    deleted: Vec<(u64, PersonId)>,
+}
+
+impl Removals {
+    /// Returns the subscribed members who may still have a notification for one of the messages. A removed message no
+    /// longer says whom it mentioned. Only an erasure is rare enough to wake everyone who is notified of mentions.
+    fn members_to_wake<R: Rows>(
+        &self,
+        rows: &R,
+        id: RoomId,
+        subscribed_us: impl Fn(PersonId) -> Result<Option<i64>, R::Error>,
+    ) -> Result<Vec<PersonId>, R::Error> {
+        let Some(room) = super::room(rows, id)? else { return Ok(Vec::new()) };
+        let newest = |person: PersonId, member: &Member| match preference(&room, member) {
+            Notify::Nothing => 0,
+            Notify::Mentions => self.erased,
+            Notify::All => {
+                self.deleted.iter().filter(|(_, by)| *by != person).fold(self.erased, |max, (seq, _)| max.max(*seq))
+            }
+        };
+        let mut candidates = Vec::new();
+        rows.scan(Table::Member, id.as_bytes(), &keys::end_of(id.as_bytes()), false, &mut |key, row| {
+            let member = expect_intact(Member::decode(row), Table::Member);
+            let person = PersonId::from_bytes(*key.last_chunk().expect("member keys end with the person"));
+            let seq = newest(person, &member);
+            candidates.extend((member.is_current() && seq >= member.since.max(1)).then_some((person, seq)));
+            true
+        })?;
+        let mut people = Vec::new();
+        for (person, seq) in candidates {
+            if subscribed_us(person)?.is_some() && mark::of(rows, person, id)? < seq {
+                people.push(person);
+            }
         }
+        Ok(people)
     }
-    Ok(people)
 }
 
 fn is_dm_or_group_dm(room: &Room) -> bool {
@@ -256,16 +293,22 @@ mod tests {
 
     // Promise erased-is-gone.
     #[test]
-    fn erasure_wakes_the_recipient_of_an_unread_direct_message() {
-        let mut world = World::empty();
-        let create = Action::CreateRoom { room: ROOM, visibility: Visibility::Direct, peer: Some(BOB) };
-        assert_eq!(world.run(ANN, create, &Content::default()), Ok(1));
-        assert_eq!(world.say(ANN, "a diagnosis"), Ok(2));
-        let from = world.shard.record_size();
-        let gone = Content { gone: Some("2".into()), reason: Some("GDPR 17".into()), ..Content::default() };
-        assert_eq!(world.run_at(2, ANN, Action::Erase { room: ROOM, holds: 0, changed: u64::MAX }, &gone), Ok(3));
-        let Ok(entries) = record(&world.rows, SHARD, from, MAX_PAGE, MAX_PAGE_BYTES);
-        let Ok(woken) = notified(&world.rows, &entries, |_| Ok(Some(0)));
-        assert!(woken.contains(&BOB));
+    fn erasure_wakes_the_members_who_have_not_read_the_message() {
+        for (visibility, peer) in [(Visibility::Direct, Some(BOB)), (Visibility::Public, None)] {
+            let mut world = World::empty();
+            let create = Action::CreateRoom { room: ROOM, visibility, peer };
+            assert_eq!(world.run(ANN, create, &Content::default()), Ok(1));
+            if peer.is_none() {
+                assert_eq!(world.run(BOB, Action::Join { room: ROOM }, &Content::default()), Ok(2));
+            }
+            let seq = world.say(ANN, "a diagnosis").unwrap();
+            let from = world.shard.record_size();
+            let gone = Content { gone: Some(seq.to_string()), reason: Some("GDPR 17".into()), ..Content::default() };
+            let erase = Action::Erase { room: ROOM, holds: 0, changed: u64::MAX };
+            assert_eq!(world.run_at(2, ANN, erase, &gone), Ok(seq + 1));
+            let Ok(entries) = record(&world.rows, SHARD, from, MAX_PAGE, MAX_PAGE_BYTES);
+            let woken = |since_us| notified(&world.rows, &entries, |_| Ok(since_us)).is_ok_and(|it| it.contains(&BOB));
+            assert!(woken(Some(0)) && !woken(None), "{visibility:?}");
+        }
     }
 }
