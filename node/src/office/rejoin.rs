@@ -9,7 +9,7 @@ use hansard_domain::{
     Action, Content, PersonId, RequestId, ShardId,
     meta::{
         MetaAction, MetaCommand, MetaOutcome,
-        deferred::{self, Deferred},
+        deferred::{self, Deferred, Logout},
         identity::AccountAction,
     },
     office, read,
@@ -81,13 +81,20 @@ async fn forward_all(node: &ClusterMember, deferrals: &Deferrals, shard: &ShardH
 
 /// Forwards one deferred command. Returns `None` if the command stays deferred.
 async fn forward(node: &ClusterMember, shard: &ShardHandle, waiting: Deferred) -> Option<()> {
-    let session = waiting.session();
+    let (session, logout) = (waiting.session(), Logout::recorded_by(&waiting.action));
     let is_valid = session.is_none() || waiting.is_sign_in_valid(&node.host.meta()?.rows()).ok()?;
     let Deferred { index, actor, request, rule, action, .. } = waiting;
     let done = is_valid && commit(node, MetaCommand { rule, ..meta::command(node, actor, request, action) }).await?;
-    // A logout is checked after the commit, because any later logout finds the session in `meta`.
+    // A session and its logout can come from two offices. Each is checked after its commit, so the later one finds the
+    // earlier one in `meta`.
+    if let Some(logout) = logout {
+        for id in logout.open_sessions(&node.host.meta()?.rows(), &*node.view()?).ok()? {
+            let (request, end) = (RequestId::of_sign_out(node.random_bytes()), AccountAction::EndCredential(id));
+            commit(node, meta::command(node, PersonId::SYSTEM, request, MetaAction::Account(end))).await?;
+        }
+    }
     if let Some((id, session)) = session
-        && (!done || deferred::is_logged_out(&*node.view()?, &session))
+        && (!done || Logout::has_ended(&*node.view()?, &session))
     {
         let (request, end) = match done {
             true => {

@@ -2,6 +2,7 @@
 //! stored in the office's first shard and apply in that office immediately. When the partition ends, they are forwarded
 //! to `meta` under their original request ids.
 
+mod logout;
 mod queue;
 #[cfg(test)]
 mod queue_tests;
@@ -11,8 +12,9 @@ mod rows;
 mod tests;
 mod trial;
 
+pub use logout::Logout;
 pub use queue::Queue;
-pub use revocations::{LOCKED_OUT, Subject, is_logged_out, logout_marker, revoked_activity_request};
+pub use revocations::{LOCKED_OUT, Subject, revoked_activity_request};
 pub use rows::{Deferred, DeferredHead, MAX_DEFERRED, all, head};
 pub use trial::{Trial, dry_run, is_deferrable, trial};
 

@@ -5,6 +5,7 @@ use std::ops::Bound::{Included, Unbounded};
 
 use rpds::{RedBlackTreeMapSync, RedBlackTreeSetSync};
 
+use super::logout::Logout;
 use super::revocations::Subject;
 use super::rows::{self, Deferred, DeferredHead};
 use crate::audit_log::head::Head;
@@ -218,9 +219,10 @@ impl Queue {
     }
 }
 
-/// Whether a user ends one of their own credentials.
+/// Whether a user ends one of their own credentials, or has signed out at the identity provider.
 pub(super) fn is_sign_out(actor: PersonId, holder: Option<PersonId>, action: &MetaAction) -> bool {
-    holder == Some(actor) && matches!(action, MetaAction::Account(AccountAction::EndCredential(_)))
+    let is_own = holder == Some(actor) && matches!(action, MetaAction::Account(AccountAction::EndCredential(_)));
+    is_own || Logout::recorded_by(action).is_some()
 }
 
 fn keys_of(command: &Deferred) -> Vec<Key> {

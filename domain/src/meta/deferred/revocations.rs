@@ -3,13 +3,13 @@
 use sha2::{Digest, Sha256};
 
 use super::rows::Deferred;
-use crate::base::ids::{CredentialId, PersonId, RequestId, TokenHash};
+use crate::base::ids::{CredentialId, PersonId, RequestId};
 use crate::meta::command::MetaAction;
 use crate::meta::command::account::AccountAction;
 use crate::meta::identity::read::{credentials_of, person};
 use crate::meta::model::attributes::Attribute;
 use crate::meta::model::credential::Credential;
-use crate::meta::view::{MetaView, PersonEpoch};
+use crate::meta::view::PersonEpoch;
 use crate::store::rows::Rows;
 
 /// The token or user that a deferred command revokes.
@@ -58,19 +58,6 @@ impl Deferred {
     pub fn is_sign_in_valid<R: Rows>(&self, meta: &R) -> Result<bool, R::Error> {
         Ok(self.fingerprint == credentials_fingerprint(meta, self.holder.unwrap_or(self.actor))?)
     }
-}
-
-/// Returns the token id whose revocation records an identity provider's logout, for the sessions that only an isolated
-/// office knows. `name` is the user's id or, if the user is unknown, the provider's session id. The revocation expires
-/// together with a session that starts at the time of the logout.
-pub fn logout_marker(name: &str) -> String {
-    format!("logout-{}", TokenHash::of(name))
-}
-
-/// Whether the identity provider has reported a logout since this session started.
-pub fn is_logged_out(view: &MetaView, session: &Credential) -> bool {
-    let names = [&session.person.to_string(), session.attributes.text(Attribute::ExternalId)];
-    names.into_iter().any(|name| view.tokens.expiry_of(&logout_marker(name)) >= Some(session.expires_s()))
 }
 
 /// Returns a fingerprint of a user's last revocation, and of their passwords and passkeys.

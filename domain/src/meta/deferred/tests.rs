@@ -1,3 +1,4 @@
+use super::logout::Logout;
 use super::queue::Queue;
 use super::revocations::{LOCKED_OUT, Subject};
 use super::rows::{Deferred, MAX_DEFERRED, MAX_DEFERRED_SIGN_OUTS, all, head};
@@ -236,6 +237,52 @@ fn sign_outs_have_their_own_limit_and_leave_room_for_other_commands() {
     }
     waiting.remove(0);
     assert!(matches!(site.decide(&waiting, last), Trial::Defer(..)));
+}
+
+fn record(logout: Logout, expires_s: i64) -> MetaAction {
+    MetaAction::RevokeToken { token: logout.to_string(), expires_s }
+}
+
+// Promise sign-in-is-safe.
+#[test]
+fn recorded_logout_ends_only_the_earlier_sessions_that_it_names() {
+    let ended = |logout: Logout, expires_s: i64| {
+        let mut site = Site::new();
+        for (number, name) in [(1, "office"), (2, "phone"), (3, ""), (4, "office")] {
+            let mut session = secret(CredentialKind::Browser, number);
+            if let MetaAction::Account(AccountAction::MakeCredential { attributes, .. }) = &mut session
+                && !name.is_empty()
+            {
+                *attributes = attributes.clone().with(Attribute::ExternalId, name);
+            }
+            site.commit(meta_command(u64::from(number) + 10, BOB, OWN, session));
+        }
+        assert_eq!(Logout::recorded_by(&record(logout, expires_s)), Some(logout));
+        site.commit(meta_command(20, ANN, OPERATES, record(logout, expires_s)));
+        let Ok(ids) = logout.open_sessions(&site.rows, site.meta.view());
+        Vec::from_iter((1..=4).filter(|number| ids.contains(&id_of_hash(&[*number; 32]))))
+    };
+    let (earlier, later) = (NOW_S + 3_599, NOW_S + 3_601);
+    assert_eq!(ended(Logout::of_session("office"), later), [1, 4]);
+    assert_eq!(ended(Logout::Unnamed(BOB), later), [3]);
+    assert_eq!(ended(Logout::User(BOB), later), [1, 2, 3, 4]);
+    assert_eq!([ended(Logout::User(BOB), earlier), ended(Logout::of_session("other"), later)], [[0; 0]; 2]);
+}
+
+// Promise resources-are-bounded.
+#[test]
+fn logouts_leave_room_for_an_operators_revocation() {
+    for level in [3, 4] {
+        let mut site = Site { level, ..Site::new() };
+        let logout = record(Logout::User(BOB), NOW_S + 60);
+        assert_eq!(site.submit(100, ANN, OPERATES, logout.clone()), None);
+        let (first, mut waiting) = (site.waiting().remove(0), Queue::default());
+        let count = if level == 4 { MAX_DEFERRED_SIGN_OUTS } else { MAX_DEFERRED - 1 };
+        (0..count).for_each(|index| waiting.push(Deferred { index, ..first.clone() }));
+        let decide = |action| site.decide(&waiting, meta_command(101, ANN, OPERATES, action));
+        assert_eq!(decide(logout), Trial::Refused(Refusal::TooMany));
+        assert!(matches!(decide(revoke_token()), Trial::Defer(..)));
+    }
 }
 
 // Promise rolling-upgrades.

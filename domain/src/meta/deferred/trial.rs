@@ -140,7 +140,7 @@ fn exceeds_limits(waiting: &Queue, earlier: &[&Deferred], holder: Option<PersonI
         return waiting.sign_outs() >= MAX_DEFERRED_SIGN_OUTS;
     }
     let others = waiting.len() - if is_separate { waiting.sign_outs() } else { 0 };
-    if holder != Some(command.actor) {
+    if holder != Some(command.actor) && !is_sign_out(command.actor, holder, &command.action) {
         return others >= MAX_DEFERRED;
     }
     let creates_session =

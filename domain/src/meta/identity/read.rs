@@ -206,7 +206,15 @@ pub fn credential<R: Rows>(rows: &R, id: CredentialId) -> Result<Option<Credenti
 
 /// Returns the browser session that has this session id at the identity provider.
 pub fn credential_by_session<R: Rows>(rows: &R, session: &str) -> Result<Option<CredentialId>, R::Error> {
-    Ok(owner(rows, Unique::Session, session)?.map(CredentialId::from_bytes))
+    credential_by_session_key(rows, &Unique::Session.key(session))
+}
+
+pub(in crate::meta) fn credential_by_session_key<R: Rows>(
+    rows: &R,
+    key: &[u8; 32],
+) -> Result<Option<CredentialId>, R::Error> {
+    let row = rows.get(Table::Unique, key)?;
+    Ok(row.map(|row| CredentialId::from_bytes(expect_intact(decode_owner(&row), Table::Unique))))
 }
 
 /// Returns the number of accounts that have a user name and are not bots.

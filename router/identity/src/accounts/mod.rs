@@ -16,7 +16,7 @@ use std::time::Duration;
 
 use hansard_domain::limits::DERIVED_TOKEN_LIFE_S;
 use hansard_domain::meta::compliance::policy::Zone;
-use hansard_domain::meta::deferred::{LOCKED_OUT, logout_marker};
+use hansard_domain::meta::deferred::{LOCKED_OUT, Logout};
 use hansard_domain::meta::identity::{
     Account, AccountAction, Attribute, Attributes, Credential, CredentialKind, passkey_id, password_id,
 };
@@ -270,9 +270,9 @@ impl<'a> Accounts<'a> {
         self.upstream.call(Some(&who), Target::Meta, call).await.map(drop)
     }
 
-    /// Records an identity provider's logout: see [`logout_marker`]. `life_s` is the lifetime of a browser session.
-    pub(crate) async fn record_logout(&self, request: RequestId, name: &str, life_s: i64) -> Result<(), Status> {
-        let token = wire::RevokeTokenId { token_id: logout_marker(name), expires_s: self.now_s() + life_s };
+    /// Records an identity provider's logout. `life_s` is the lifetime of a browser session.
+    pub(crate) async fn record_logout(&self, request: RequestId, logout: Logout, life_s: i64) -> Result<(), Status> {
+        let token = wire::RevokeTokenId { token_id: logout.to_string(), expires_s: self.now_s() + life_s };
         let command = Some(wire::operate::Command::RevokeToken(token));
         let call = Call::Operate(wire::Operate { request_id: bytes(request), command });
         // A logout need not name a known user, so the provider itself is the actor.

@@ -1,11 +1,11 @@
 //! Ends sessions when the provider reports a sign-out (OpenID Connect Back-Channel Logout 1.0).
 
+use hansard_domain::meta::deferred::Logout;
 use hansard_domain::meta::identity::{Attribute, Credential, CredentialKind};
 use hansard_domain::{CredentialId, RequestId};
 use hansard_proto::rpc::Status;
 
 use super::provider::OidcError;
-use crate::accounts::Holder;
 use crate::auth::{Claims, TokenRules};
 use crate::sign_in::SignIn;
 
@@ -51,27 +51,19 @@ impl SignedOut {
     pub(super) async fn end(&self, sign_in: &SignIn) -> Result<(), Status> {
         let accounts = sign_in.identity.accounts();
         let mut holder = accounts.by_session(&self.session).await?;
+        let mut logouts = Vec::from_iter((!self.session.is_empty()).then(|| Logout::of_session(&self.session)));
         if holder.is_none() && !self.subject.is_empty() {
             holder = accounts.known(sign_in.identity.auth.issuer(), &self.subject).await?;
+            let of_user = if self.session.is_empty() { Logout::User } else { Logout::Unnamed };
+            logouts.extend(holder.as_ref().map(|holder| of_user(holder.person)));
         }
         // The sessions that `meta` knows must end even if this fails.
-        let recorded = self.record_for_offices(sign_in, holder.as_ref()).await;
+        let recorded = record_for_offices(sign_in, logouts).await;
         let Some(holder) = holder else { return recorded };
         for id in self.sessions_to_end(&accounts.credentials(&holder, CredentialKind::Browser).await?) {
             accounts.end(&holder, RequestId::of_sign_out(sign_in.identity.entropy.id()), id).await?;
         }
         recorded
-    }
-
-    /// Records the logout, so that an isolated office closes the user's new sessions when it reconnects.
-    async fn record_for_offices(&self, sign_in: &SignIn, holder: Option<&Holder>) -> Result<(), Status> {
-        let (identity, directory) = (&sign_in.identity, &sign_in.identity.directory);
-        let name = holder.map_or_else(|| self.session.clone(), |holder| holder.person.to_string());
-        if name.is_empty() || !directory.has_homes() || directory.isolation().is_some() {
-            return Ok(());
-        }
-        let request = RequestId::from_bytes(identity.entropy.id());
-        identity.accounts().record_logout(request, &name, sign_in.config.browser_session_s()).await
     }
 
     /// Selects the sessions to end. If no session has the token's session id, selects the sessions that began without
@@ -87,6 +79,18 @@ impl SignedOut {
         let found = named(&self.session);
         if found.is_empty() { named("") } else { found }
     }
+}
+
+/// Records a logout for the sessions that this router cannot see, because its office or another one is isolated.
+async fn record_for_offices(sign_in: &SignIn, logouts: Vec<Logout>) -> Result<(), Status> {
+    let identity = &sign_in.identity;
+    if identity.directory.has_homes() {
+        for logout in logouts {
+            let request = RequestId::from_bytes(identity.entropy.id());
+            identity.accounts().record_logout(request, logout, sign_in.config.browser_session_s()).await?;
+        }
+    }
+    Ok(())
 }
 
 #[cfg(test)]
