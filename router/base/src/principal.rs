@@ -86,13 +86,14 @@ impl Scopes {
 }
 
 impl Principal {
-    pub(crate) fn to_wire(&self) -> edge::Principal {
+    pub(crate) fn to_wire(&self, epoch_of: impl Fn(PersonId) -> u64) -> edge::Principal {
         edge::Principal {
             person: bytes(self.person),
             epoch: self.epoch,
             operator: self.operator,
             provision: self.scopes.provision,
             owner: self.owner.map(bytes).unwrap_or_default(),
+            bot_epochs: self.owner.map_or(0, |owner| epoch_of(owner).saturating_add(epoch_of(self.person))),
         }
     }
 }

@@ -100,14 +100,14 @@ async fn dispatch(node: &Arc<Node>, call: wire::NodeCall, confirmed: Confirmed) 
     }
     let mut principal = call.principal.as_ref().map(|principal| caller::check(node, principal, &view)).transpose()?;
     let body = call.call.as_ref().ok_or_else(|| crate::error::invalid("the call is empty"))?;
-    if let Some(bot) = &mut principal
-        && call.principal.as_ref().is_some_and(|caller| !caller.owner.is_empty())
-        && let delegation = Box::pin(restricted_bots::delegation(node, *bot)).await?
-        && delegation != Delegation::Full
-    {
-        *bot = Principal { is_restricted: true, operator: false, ..*bot };
-        if let Some(response) = restricted_bots::response(&call, *bot, delegation) {
-            return response;
+    if let Some((bot, caller)) = principal.as_mut().zip(call.principal.as_ref().filter(|it| !it.owner.is_empty())) {
+        restricted_bots::require_current_accounts(node, &view, caller, body)?;
+        let delegation = Box::pin(restricted_bots::delegation(node, *bot)).await?;
+        if delegation != Delegation::Full {
+            *bot = Principal { is_restricted: true, operator: false, ..*bot };
+            if let Some(response) = restricted_bots::response(&call, *bot, delegation) {
+                return response;
+            }
         }
     }
     let addressed = || addressed_shard(node, &view, &call);

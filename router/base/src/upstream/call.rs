@@ -84,6 +84,11 @@ impl FailedAttempt {
 }
 
 impl Upstream {
+    /// Returns the caller of a call that starts now.
+    pub(super) fn on_behalf_of(&self, who: &Principal) -> hansard_proto::cluster::v1::Principal {
+        who.to_wire(|person| self.directory.person_revoked(person).1)
+    }
+
     /// Makes a call to the leader of the target's shard.
     ///
     /// # Errors
@@ -110,7 +115,7 @@ impl Upstream {
         let is_timed = !may_linger(&call);
         let traceparent = telemetry::traceparent(&tracing::Span::current());
         let template = NodeCall {
-            principal: who.map(Principal::to_wire),
+            principal: who.map(|who| self.on_behalf_of(who)),
             traceparent: traceparent.unwrap_or_default(),
             call: Some(call),
             ..NodeCall::default()
@@ -135,7 +140,7 @@ impl Upstream {
         let traceparent = telemetry::traceparent(&tracing::Span::current());
         let mut call = NodeCall {
             shard: bytes(ShardId::META),
-            principal: Some(who.to_wire()),
+            principal: Some(self.on_behalf_of(who)),
             traceparent: traceparent.unwrap_or_default(),
             call: Some(call),
             ..NodeCall::default()
@@ -166,7 +171,7 @@ impl Upstream {
         let (shard, deadline) = (ShardId::META, Instant::now() + within);
         let call = NodeCall {
             shard: bytes(shard),
-            principal: who.map(Principal::to_wire),
+            principal: who.map(|who| self.on_behalf_of(who)),
             deadline_ms: u32::try_from(within.as_millis()).unwrap_or(u32::MAX),
             call: Some(call),
             ..NodeCall::default()

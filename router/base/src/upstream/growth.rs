@@ -22,7 +22,7 @@ impl Upstream {
     /// Fails if `meta` has no quorum, or if the office is isolated.
     pub async fn confirmed_shards(&self, who: &Principal) -> Result<usize, Status> {
         let call = Call::ReadStatus(ReadStatus { confirmed: true, ..ReadStatus::default() });
-        let call = NodeCall { principal: Some(who.to_wire()), call: Some(call), ..NodeCall::default() };
+        let call = NodeCall { principal: Some(self.on_behalf_of(who)), call: Some(call), ..NodeCall::default() };
         match self.retry_until(Instant::now() + CALL_TIMEOUT, Target::Meta, call, None).await? {
             // The status also lists `meta`.
             Outcome::StatusView(view) => Ok(view.shards.len().saturating_sub(1).max(self.directory.shards())),

@@ -127,7 +127,7 @@ impl Upstream {
         let call = NodeCall {
             shard: bytes(route.shard),
             epoch: route.epoch,
-            principal: Some(who.to_wire()),
+            principal: Some(self.on_behalf_of(who)),
             traceparent: telemetry::traceparent(&tracing::Span::current()).unwrap_or_default(),
             deadline_ms: u32::try_from(NEAR_TIMEOUT.as_millis()).unwrap_or(u32::MAX),
             as_of,

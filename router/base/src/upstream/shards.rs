@@ -114,7 +114,7 @@ impl Upstream {
         let call = NodeCall {
             shard: bytes(route.shard),
             epoch: route.epoch,
-            principal: Some(who.to_wire()),
+            principal: Some(self.on_behalf_of(who)),
             traceparent: telemetry::traceparent(&tracing::Span::current()).unwrap_or_default(),
             deadline_ms: CALL_TIMEOUT.as_millis() as u32,
             call: Some(call),

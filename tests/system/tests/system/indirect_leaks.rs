@@ -132,3 +132,29 @@ async fn bot_of_deactivated_owner_can_post_but_not_read() {
     let token = cluster.run("ann", 0, &["token", "create", "notes", "--for", &bot.id]).trim().to_owned();
     assert!(Caller { token, ..bot }.history_contains(&room, "falcon"));
 }
+
+// Promise members-only: The bot reconnects before most nodes have applied the deactivation.
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn bot_that_reconnects_at_once_reads_nothing_after_its_owner_has_left() {
+    let cluster = Cluster::start(&["--no-search", "--no-files", "--no-push"]);
+    let [alice, ann] = ["alice", "ann"].map(|name| Caller::new(&cluster, name));
+    for name in ["lea", "max", "ned", "ola"] {
+        let (owner, bot) = (Caller::new(&cluster, name), Caller::bot(&cluster, name));
+        let rooms: Vec<_> = (0..6).map(|number| ann.room(&format!("{name}-{number}"), "PRIVATE", &[&bot])).collect();
+        let open = async || Conn::open(Over::Grpc, &cluster.ready.routers[0]).await;
+        let mut live = Person::hello(open().await, bot.token.clone(), &[]).await.expect("the bot connects");
+        let (next, token, followed) = (open().await, bot.token.clone(), rooms.clone());
+        let reconnected = tokio::spawn(async move {
+            live.conn.ended().await;
+            let cursors: Vec<_> = followed.iter().map(|room| (room.as_str(), 0)).collect();
+            Person::hello(next, token, &cursors).await.expect("the bot reconnects")
+        });
+
+        alice.ok("AccountService/SetPersonActive", json!({"person": owner.id, "active": false}));
+        let mut again = reconnected.await.unwrap();
+        for room in &rooms {
+            again.unfollowed(room).await;
+            assert!(again.drain_items(room).await.is_empty());
+        }
+    }
+}

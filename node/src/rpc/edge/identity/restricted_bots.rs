@@ -2,11 +2,11 @@
 
 use std::sync::Arc;
 
-use hansard_domain::Kind;
-use hansard_domain::Refusal;
+use hansard_domain::meta::MetaView;
 use hansard_domain::meta::identity::delegation::Delegation;
+use hansard_domain::{Kind, PersonId, Refusal};
 use hansard_proto::cluster::v1::{self as wire, node_call::Call, node_reply::Outcome};
-use hansard_proto::{methods::Unary, rpc::Status, status, v1};
+use hansard_proto::{convert::id_of_bytes, methods::Unary, rpc::Status, status, v1};
 
 use crate::bots;
 use crate::rpc::{caller::Principal, replicas::replica, reply};
@@ -23,6 +23,26 @@ const READS: [&str; 7] = [
     v1::GetPeopleRequest::PATH,
     v1::GetNoticeRequest::PATH,
 ];
+
+/// Delays a bot's history until this node knows its accounts as well as the router does. When they change, the router
+/// makes the bot reconnect only once. A page from before the change would then start a live delivery that never ends.
+pub(crate) fn require_current_accounts(
+    node: &Node,
+    view: &MetaView,
+    bot: &wire::Principal,
+    call: &Call,
+) -> Result<(), Status> {
+    if !matches!(call, Call::ReadHistory(_) | Call::ReadHistories(_)) {
+        return Ok(());
+    }
+    let deferred = node.deferrals.waiting();
+    let epoch_of = |person: PersonId| view.epoch_of(person).epoch.max(deferred.epoch_of(person));
+    let (own, owner) = (epoch_of(id_of_bytes("person", &bot.person)?), epoch_of(id_of_bytes("owner", &bot.owner)?));
+    match own.saturating_add(owner) < bot.bot_epochs {
+        true => Err(status::unknown_outcome("this node has not yet applied a change of the bot's account; try again")),
+        false => Ok(()),
+    }
+}
 
 pub(crate) async fn delegation(node: &Arc<Node>, bot: Principal) -> Result<Delegation, Status> {
     let shared = node.clone();
