@@ -152,6 +152,17 @@ impl RecordCopy {
         Ok(())
     }
 
+    /// Describes the required entries from index `from` onwards, unless they are all housekeeping.
+    pub(super) fn describe_from(&self, from: u64, is_required: &dyn Fn(&Header) -> bool) -> Result<Option<String>> {
+        let mut missing = MissingEntries::default();
+        self.for_each_entry(&mut |header, _| {
+            if header.index >= from && is_required(header) {
+                missing.note(header);
+            }
+        })?;
+        Ok(missing.describe_tail())
+    }
+
     /// Finds where an export of the same audit log differs from this copy, and which entries it omits.
     pub(super) fn compare(&self, exported: &ExportedRecord<'_>) -> Result<Comparison> {
         let (mut tree, mut root, mut first_mismatch) = (Frontier::default(), None, None);

@@ -137,6 +137,7 @@ impl<R: Rows> ShardVerifier<'_, R> {
         let from = restored::ending_statement(&self.restored, known, self.trusted);
         if let Some(description) = from.and_then(|statement| restored::lost(statement, known)) {
             self.report.details.push(format!("shard {}: {description}", self.shard));
+            self.report.lacks_known_entries = true;
         } else if from.is_none() && known.origin != self.origin {
             // Checkpoints of another cluster are reported once, for all shards together.
         } else if !self.matches_known {
@@ -236,6 +237,7 @@ impl<R: Rows> ShardVerifier<'_, R> {
         match restored::statement(&leaf.header, &content) {
             Some(statement) => {
                 self.report.details.push(restored::describe(self.shard, &statement));
+                self.report.add_restore(&statement);
                 self.report.losses.extend(restored::loss(&leaf.header, &leaf.body));
                 self.restored.push(statement);
             }

@@ -46,6 +46,8 @@ struct Export<'a> {
     is_ledger_trusted: bool,
     /// The time of the audit event that recorded this export, in microseconds UTC.
     noted_us: Option<i64>,
+    /// The time up to which the user requires the export to be complete, even across restores.
+    until_us: Option<i64>,
     report: Report,
 }
 
@@ -70,7 +72,7 @@ pub fn check(folder: &Path, known: &TrustedState, until_us: Option<i64>) -> Resu
     let cluster = manifest.cluster.parse()?;
     let ledger = Ledger::default();
     let mut export =
-        Export { folder, manifest, cluster, known, ledger, is_ledger_trusted: false, noted_us: None, report };
+        Export { folder, manifest, cluster, known, ledger, is_ledger_trusted: false, noted_us: None, until_us, report };
     let (mut clusters, mut records) = (vec![cluster], Vec::new());
     // `meta` comes first, since it defines which nodes may sign the checkpoints.
     let mut shards: Vec<ShardId> = read_to.keys().copied().collect();
@@ -86,7 +88,7 @@ pub fn check(folder: &Path, known: &TrustedState, until_us: Option<i64>) -> Resu
     for shard in export.ledger.shards().filter(|shard| !read_to.contains_key(shard)) {
         export.report.findings.push(format!("the audit log of shard {shard} is missing; request the export again"));
     }
-    export.report_unknown_shards(&clusters);
+    export.report_unknown_shards(&clusters)?;
     check_cluster_ids(&mut export.report, known, &clusters);
     let Export { manifest, mut report, .. } = export;
     derived_files::check(folder, &manifest, &mut report)?;
@@ -183,7 +185,10 @@ impl Export<'_> {
         }
         self.report.losses.extend(checked.losses.iter().cloned());
         self.report.until_us = self.report.until_us.max(checked.last_us);
-        self.report.details.extend(checked.restored.iter().map(|statement| restored::describe(shard, statement)));
+        for statement in &checked.restored {
+            self.report.details.push(restored::describe(shard, statement));
+            self.report.add_restore(statement);
+        }
         match &signed {
             // An added shard is never empty, so presenting it as empty is an omission too.
             None if checked.entries > 0 || self.ledger.is_added(shard) => self.report.findings.push(format!(
@@ -293,8 +298,11 @@ impl Export<'_> {
         let mut is_reported = false;
         for before in self.known.of_shard(shard) {
             let restored = restored::ending_statement(&checked.restored, &before, self.known);
-            if let Some(description) = restored.and_then(|statement| restored::lost(statement, &before)) {
+            if let Some(statement) = restored
+                && let Some(description) = restored::lost(statement, &before)
+            {
                 self.report.details.push(format!("shard {shard}: {description}"));
+                self.report_lost(&before, statement.size, selected)?;
                 continue;
             }
             if restored.is_none() && before.origin != origin {
@@ -326,13 +334,24 @@ impl Export<'_> {
         Ok(())
     }
 
+    /// Reports that a restore or failover has cut the log of a trusted checkpoint to `kept` entries.
+    fn report_lost(&mut self, before: &Checkpoint, kept: u64, selected: &SelectedEntries) -> Result<()> {
+        self.report.lacks_known_entries = true;
+        if let Some(until_us) = self.until_us {
+            let is_wanted = |header: &Header| should_contain(&self.manifest, header, selected);
+            self.report.findings.extend(restored::lost_until(self.known, (before, kept), until_us, &is_wanted)?);
+        }
+        Ok(())
+    }
+
     /// Reports the shards that have a trusted checkpoint, but that the exported `meta` does not know. `clusters` lists
     /// this cluster and the clusters that it was restored from.
-    fn report_unknown_shards(&mut self, clusters: &[ClusterId]) {
+    fn report_unknown_shards(&mut self, clusters: &[ClusterId]) -> Result<()> {
         let opened: BTreeSet<ShardId> = self.ledger.shards().collect();
         // A ledger that could not be read completely has its own finding.
-        for Checkpoint { origin, size, .. } in self.known.history.checkpoints().filter(|_| self.is_ledger_trusted) {
-            let Origin { cluster, shard } = origin;
+        let (known, is_ledger_trusted) = (self.known, self.is_ledger_trusted);
+        for before in known.history.checkpoints().filter(|_| is_ledger_trusted) {
+            let Checkpoint { origin: Origin { cluster, shard }, size, .. } = before;
             if opened.contains(&shard) {
                 continue;
             }
@@ -342,8 +361,10 @@ impl Export<'_> {
             } else if clusters.contains(&cluster) {
                 let what = "were lost in the restore, because the shard was added after the backup";
                 self.report.details.push(format!("shard {shard}: all {size} known entries {what}"));
+                self.report_lost(&before, 0, &SelectedEntries::default())?;
             }
         }
+        Ok(())
     }
 
     /// Reports an audit log that is shorter than a trusted checkpoint. Only the number of missing entries is known and,

@@ -1,8 +1,10 @@
 //! The result of a verification.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use hansard_command::text;
+use hansard_domain::restored::Statement;
+use hansard_domain::stored_text;
 use serde_json::{Value, json};
 
 use super::imports::{Imports, NOT_WITNESSED};
@@ -39,6 +41,10 @@ pub struct Report {
     pub(super) details: Vec<String>,
     /// Descriptions of the changes that forced failovers may have lost.
     pub(super) losses: BTreeSet<String>,
+    /// For the source of each restore, the time up to which no shard lacks anything, in microseconds UTC.
+    pub(super) restores: BTreeMap<String, i64>,
+    /// Whether trusted evidence has entries that a restore or failover has lost.
+    pub(super) lacks_known_entries: bool,
     /// The keys that signed the checkpoints, if the user supplied no trusted keys to compare them with.
     pub(super) unverified_keys: BTreeSet<String>,
 }
@@ -53,9 +59,26 @@ impl Report {
         json!({
             "passed": self.failure(strict).is_none(), "summary": self.summary(path, strict), "errors": self.findings,
             "unchecked": self.all_unchecked(), "unverifiedKeys": self.unverified_keys, "entries": self.entries,
-            "selection": self.selection, "possibleLosses": self.losses, "details": self.details,
+            "selection": self.selection, "possibleLosses": self.possible_losses(), "details": self.details,
             "importedEntries": self.imports.claims, "imports": self.imports.to_json(),
         })
+    }
+
+    /// Notes that a shard's audit log continues an earlier one. A forced failover is in `losses` instead.
+    pub(super) fn add_restore(&mut self, statement: &Statement) {
+        if statement.lost_office().is_none() {
+            let until_us = self.restores.entry(stored_text::display_source(&statement.source));
+            until_us.and_modify(|it| *it = statement.until_us.min(*it)).or_insert(statement.until_us);
+        }
+    }
+
+    fn possible_losses(&self) -> Vec<String> {
+        let restores = self.restores.iter().map(|(source, until_us)| match until_us {
+            0 => "a shard was restarted empty".to_owned(),
+            _ => format!("the restore from {source} may have lost changes made after {}", text::utc_time(*until_us)),
+        });
+        let known = self.lacks_known_entries.then(|| "--known has entries that the cluster has lost".to_owned());
+        known.into_iter().chain(restores).chain(self.losses.iter().cloned()).collect()
     }
 
     /// Returns the lines that precede the summary.
@@ -119,7 +142,10 @@ impl Report {
             count => format!(". {count} entries are imported claims: {NOT_WITNESSED}"),
         };
         let counted = format!("{entries} entries from {rooms} rooms in {shards} shards{until}{claims}");
-        let losses: String = self.losses.iter().map(|loss| format!(". After a failover, {loss}")).collect();
+        let losses = match self.possible_losses().as_slice() {
+            [] => String::new(),
+            all => format!(". Possible losses: {}", all.join("; ")),
+        };
         let unchecked = match self.all_unchecked().as_slice() {
             [] => String::new(),
             all => format!(". Not checked: {}", all.join("; ")),

@@ -1,5 +1,6 @@
 //! Reads the entry that marks a restore. It states which audit log was continued, and from which size.
 
+use anyhow::Result;
 use chrono::DateTime;
 use hansard_command::text;
 use hansard_domain::meta::MetaAction;
@@ -7,6 +8,7 @@ use hansard_domain::restored::Statement;
 use hansard_domain::{Body, Content, Header, Kind, ShardId, stored_text};
 use hansard_evidence::{Checkpoint, node_name};
 
+use super::copies::count_missing;
 use super::trusted::TrustedState;
 
 /// Returns the restore statement of a `Restored` entry, or `None` for any other or a malformed entry.
@@ -70,4 +72,27 @@ pub(super) fn lost(statement: &Statement, checkpoint: &Checkpoint) -> Option<Str
     let lost = checkpoint.size.checked_sub(statement.size).filter(|lost| *lost > 0)?;
     let by = if statement.lost_voters().is_some() { "failover" } else { "restore" };
     Some(format!("the last {lost} of {} known entries were lost in the {by}", checkpoint.size))
+}
+
+/// Formats a finding if the evidence shows required entries up to `until_us` that were lost. The log that `before`
+/// belongs to was cut to `kept` entries. A checkpoint by itself has no times, so it shows nothing.
+pub(super) fn lost_until(
+    known: &TrustedState,
+    (before, kept): (&Checkpoint, u64),
+    until_us: i64,
+    should_contain: &dyn Fn(&Header) -> bool,
+) -> Result<Option<String>> {
+    let missing = match known.copies.iter().find(|copy| (copy.origin, copy.size) == (before.origin, before.size)) {
+        Some(copy) => copy.describe_from(kept, &|header| header.time_us <= until_us && should_contain(header))?,
+        None => (known.watched.get(&before.origin))
+            .filter(|newest| (kept + 1..=before.size).contains(&newest.size) && newest.time_us <= until_us)
+            .map(|newest| count_missing(newest.size - kept)),
+    };
+    Ok(missing.map(|missing| {
+        format!(
+            "shard {} is not complete up to --until: {missing}. A restore or failover lost them, so no later export \
+             has them. Keep your evidence",
+            before.origin.shard
+        )
+    }))
 }

@@ -290,11 +290,30 @@ fn restored_log_verifies_and_reports_lost_entries() {
     let longer = report(&TEXTS);
     assert!(longer.findings.is_empty(), "{:?}", longer.findings);
     assert!(longer.details.iter().any(|line| line.contains("the last 1 of 4 known entries")), "{:?}", longer.details);
+    let losses = |report: &Report| report.to_json("export", false)["possibleLosses"].to_string();
+    assert!(shorter.verdict().starts_with("is unaltered, but may be incomplete"), "{}", shorter.verdict());
+    assert!(losses(&shorter).contains("may have lost changes made after 2026-09-21"), "{}", losses(&shorter));
+    assert_eq!([&shorter, &longer].map(|report| losses(report).contains("--known has entries")), [false, true]);
     let another = report(&["one", "never said"]);
     assert!(another.findings.concat().contains("was rewritten"), "{:?}", another.findings);
 }
 
 /// Reads an export's checkpoints as trusted state, without its keys.
+#[test]
+fn entries_lost_in_a_restore_fail_a_later_until() {
+    let [before, now] = [(); 2].map(|()| tempfile::tempdir().unwrap());
+    let after = ClusterId::from_bytes([9; 16]);
+    export(before.path(), CLUSTER, &TEXTS);
+    write(now.path(), after, &restored(after, &TEXTS, 3), &[7]);
+    let known = trusted::read(&[before.path().to_owned()]).unwrap();
+    let is_reported = |until_us| {
+        let findings = exports::check(now.path(), &known, until_us).unwrap().findings;
+        findings.concat().contains("is not complete up to --until: 1 known entry is missing")
+    };
+    let lost_us = 1_790_000_000_000_003;
+    assert_eq!([None, Some(lost_us - 1), Some(lost_us)].map(is_reported), [false, false, true]);
+}
+
 fn checkpoints(folder: &Path) -> TrustedState {
     let mut known = TrustedState::default();
     for shard in [ShardId::META, SHARD] {
