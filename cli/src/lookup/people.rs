@@ -27,8 +27,8 @@ const BATCH: usize = 1_000;
 #[derive(Default)]
 pub(crate) struct NameCache {
     by_id: HashMap<String, String>,
-    /// The labels of the bots in `by_id` that have a name.
-    bots: HashMap<String, String>,
+    /// The labels of the bots and guests in `by_id` that have a name.
+    labels: HashMap<String, String>,
     /// The owners of the bots in `by_id`.
     owners: HashMap<String, String>,
 }
@@ -52,7 +52,7 @@ impl NameCache {
             if let Ok(Ok(people)) = tokio::time::timeout(LOOKUP_TIMEOUT, client.get_people(batch)).await {
                 let owned = people.iter().filter(|account| !account.owner.is_empty());
                 self.owners.extend(owned.map(|bot| (bot.id.clone(), bot.owner.clone())));
-                self.bots.extend(people.iter().filter_map(bot_label));
+                self.labels.extend(people.iter().filter_map(label_of));
                 self.by_id.extend(people.into_iter().map(display_name));
             }
         }
@@ -76,16 +76,18 @@ impl NameCache {
         }
     }
 
-    /// Like [`Self::show`], but gives a bot's name instead of its subject. Only for text output, because the name is
-    /// not unique.
+    /// Like [`Self::show`], but gives a bot's or guest's name instead of the generated subject. Only for text output,
+    /// because the name is not unique.
     pub(crate) fn label<'a>(&'a self, id: &'a str) -> &'a str {
-        self.bots.get(id).map_or_else(|| self.show(id), String::as_str)
+        self.labels.get(id).map_or_else(|| self.show(id), String::as_str)
     }
 }
 
-/// Returns a bot's id and label. A bot can take any name, so the marker comes first and the name is quoted.
-fn bot_label(account: &Person) -> Option<(String, String)> {
-    (account.bot && !account.name.is_empty()).then(|| (account.id.clone(), format!("bot {:?}", account.name)))
+/// Returns a bot's or guest's id and label. They can have any name, so the marker comes first and the name is quoted.
+fn label_of(account: &Person) -> Option<(String, String)> {
+    let is_guest = account.subject.strip_prefix("guest ").is_some_and(is_id);
+    let marker = if account.bot { Some("bot") } else { is_guest.then_some("guest") }?;
+    (!account.name.is_empty()).then(|| (account.id.clone(), format!("{marker} {:?}", account.name)))
 }
 
 /// Returns a user's id and a name that others can type: the token subject, or the user name if the subject is opaque.
@@ -101,7 +103,8 @@ fn is_opaque(subject: &str) -> bool {
     let plain: String = subject.chars().filter(|c| *c != '-').collect();
     let is_uuid = matches!(subject.len(), 32 | 36) && is_id(&plain);
     let is_number = subject.len() > 15 && subject.bytes().all(|byte| byte.is_ascii_digit());
-    is_uuid || is_number || subject.len() == 20 && subject.starts_with("00u")
+    let is_invited = subject.strip_prefix("employee ").is_some_and(is_id);
+    is_uuid || is_number || is_invited || subject.len() == 20 && subject.starts_with("00u")
 }
 
 /// Returns whether the text is an id (32 hexadecimal digits) rather than a name.
@@ -328,8 +331,20 @@ mod tests {
         let generated = "3dfe1f30af1026d81d0e554a837bfc64";
         assert_eq!(shown("alice", "alice@example.com", "Alice"), "alice");
         assert_eq!(shown(generated, "ravi@example.com", "Ravi Kumar"), "ravi@example.com");
+        assert_eq!(shown(&format!("employee {generated}"), "ravi", "Ravi Kumar"), "ravi");
         assert_eq!(shown("91c5e0aa-4b7e-4d2a-9f1c-0a1b2c3d4e5f", "", "Ravi Kumar"), "Ravi Kumar");
         assert_eq!(shown(generated, "", ""), generated);
+    }
+
+    #[test]
+    fn guests_and_bots_are_labelled_with_their_names() {
+        let label = |subject: &str, bot| {
+            let account = Person { subject: subject.into(), name: "Gus Lee".into(), bot, ..Person::default() };
+            label_of(&account).map(|(_, label)| label)
+        };
+        assert_eq!(label("guest 3dfe1f30af1026d81d0e554a837bfc64", false).unwrap(), r#"guest "Gus Lee""#);
+        assert_eq!(label("3dfe1f30af1026d81d0e554a837bfc64", true).unwrap(), r#"bot "Gus Lee""#);
+        assert_eq!(label("guest relations", false), None);
     }
 
     #[test]
