@@ -49,6 +49,10 @@ pub(super) async fn run(args: RestoreArgs) -> Result<Exit> {
     let config = args.node.config()?;
     let Restored { cluster, entries, until_us, plan } = restore_cluster::run(request, &config, print_files).await?;
     print::line(&format!("restored {entries} audit log entries, up to {}", format_time(until_us)))?;
+    eprintln!(
+        "warning: later changes are lost. Repeat any deactivations, member removals, legal holds and policy changes \
+         before users reconnect"
+    );
     match plan.filter(|plan| plan.nodes.len() > 1) {
         Some(plan) => print_remaining_nodes(&plan, &config)?,
         None => print_next_steps(&cluster.to_string(), &config)?,
