@@ -39,6 +39,8 @@ pub(super) struct ExportedRecord<'a> {
     pub(super) end: u64,
     /// The Merkle root, if the export has a signed checkpoint.
     pub(super) root: Option<Hash>,
+    /// Whether a restore or failover has lost the entries from `end` onwards.
+    pub(super) is_cut: bool,
     /// In a partial export: the leaf hashes of the selected entries, by index.
     pub(super) selected: Option<&'a BTreeMap<u64, Hash>>,
     /// Whether an entry should be in the export.
@@ -152,15 +154,15 @@ impl RecordCopy {
         Ok(())
     }
 
-    /// Describes the required entries from index `from` onwards, unless they are all housekeeping.
-    pub(super) fn describe_from(&self, from: u64, is_required: &dyn Fn(&Header) -> bool) -> Result<Option<String>> {
-        let mut missing = MissingEntries::default();
-        self.for_each_entry(&mut |header, _| {
-            if header.index >= from && is_required(header) {
-                missing.note(header);
+    /// Returns the Merkle root of the copy's first `size` entries.
+    pub(super) fn root_at(&self, size: u64) -> Result<Hash> {
+        let mut tree = Frontier::default();
+        self.for_each_entry(&mut |header, leaf| {
+            if header.index < size {
+                tree.push_subtree(0, leaf);
             }
         })?;
-        Ok(missing.describe_tail())
+        Ok(tree.root())
     }
 
     /// Finds where an export of the same audit log differs from this copy, and which entries it omits.
@@ -199,6 +201,10 @@ impl RecordCopy {
                 "{shard}.jsonl: {description}: they were omitted from the selection. Request a new export"
             ));
         }
+        if exported.is_cut {
+            findings.extend(truncated.describe_tail().map(|description| lost_before_until(shard, &description)));
+            return Ok(Comparison { findings, later: None });
+        }
         findings.extend(truncated.describe_tail().map(|description| ends_early(shard, exported.end, &description)));
         Ok(Comparison {
             findings,
@@ -224,11 +230,24 @@ pub(super) fn ends_early(shard: ShardId, end: u64, missing: &str) -> String {
     )
 }
 
+/// Formats the finding that a restore or failover has lost entries that the user requires.
+pub(super) fn lost_before_until(shard: ShardId, missing: &str) -> String {
+    format!(
+        "shard {shard} is not complete up to --until: {missing}. A restore or failover lost them, so no later export \
+         has them. Keep your evidence"
+    )
+}
+
+/// Formats the note that the evidence has no times for the entries that a restore or failover has lost.
+pub(super) fn unknown_age(shard: ShardId) -> String {
+    format!("shard {shard}: --known does not show whether the lost entries are older than --until")
+}
+
 /// Formats the note that a trusted source has entries that are newer than the export.
 pub(super) fn has_later_entries(shard: ShardId, end: u64, missing: &str) -> String {
     format!(
         "{shard}.jsonl ends after {end} entries, and --known has a later state: {missing}. If the export should \
-         include them, specify its end with --until TIME"
+         include them, pass an --until time that covers them"
     )
 }
 

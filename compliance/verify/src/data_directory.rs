@@ -1,5 +1,6 @@
 //! Verifies the data directory of a stopped node by recomputing all hashes, in the order in which entries are stored.
 
+use std::cmp::Reverse;
 use std::collections::{BTreeMap, HashSet};
 use std::hash::{BuildHasher, RandomState};
 use std::panic::{self, AssertUnwindSafe};
@@ -29,13 +30,10 @@ pub fn check<R: Rows>(cluster: ClusterId, shards: &BTreeMap<ShardId, R>, known: 
     let mut report = Report { shards: shards.len(), ..Report::default() };
     let mut clusters = vec![cluster];
     for (shard, rows) in shards {
-        let own = known.history.newest(&Origin { cluster, shard: *shard });
         let mut verifier = ShardVerifier {
             origin: Origin { cluster, shard: *shard },
             shard: *shard,
             rows,
-            known: own.or_else(|| known.of_shard(*shard).first().copied()),
-            matches_known: true,
             trusted: known,
             restored: Vec::new(),
             report: &mut report,
@@ -64,10 +62,7 @@ struct ShardVerifier<'a, R> {
     origin: Origin,
     shard: ShardId,
     rows: &'a R,
-    known: Option<Checkpoint>,
     trusted: &'a TrustedState,
-    /// Whether the audit log's prefix has the root of the trusted checkpoint.
-    matches_known: bool,
     restored: Vec<Statement>,
     report: &'a mut Report,
     random: RandomState,
@@ -89,9 +84,9 @@ impl<R: Rows> ShardVerifier<'_, R> {
         self.report.findings.push(format!("shard {}, {place}: {what}", self.shard));
     }
 
-    fn check(&mut self) -> Result<(), R::Error> {
+    fn check(&mut self) -> Result<()> {
         let size = read::record_size(self.rows)?;
-        let (mut tree, mut rooms) = (Frontier::default(), 0);
+        let (mut tree, mut rooms, mut pending) = (Frontier::default(), 0, None);
         while tree.size() < size {
             let (from, to) = (tree.size(), size.min(tree.size() + WINDOW));
             let window = self.read(from, to)?;
@@ -110,11 +105,20 @@ impl<R: Rows> ShardVerifier<'_, R> {
             }
             let mut leaves: Vec<Hash> = window.leaves.into_iter().flatten().collect();
             self.compare(from, &leaves)?;
-            if let Some(known) = self.known.filter(|known| (from + 1..=to).contains(&known.size)) {
-                let later = leaves.split_off((known.size - from) as usize);
+            // Reading the first window has found all restores.
+            let pending = match &mut pending {
+                Some(pending) => pending,
+                None => pending.insert(self.expected_prefixes()?),
+            };
+            while let Some(known) = pending.pop_if(|known| known.size <= to) {
+                let later = leaves.split_off((known.size - tree.size()) as usize);
                 tree.extend(&mut leaves);
-                self.matches_known = known.root == tree.root();
                 leaves = later;
+                if known.root != tree.root() {
+                    let what = "these entries differ from those signed earlier: the history was rewritten";
+                    self.add_finding(&format!("entries 0 to {}", known.size - 1), &format!("{what}; {ADVICE}"));
+                    pending.clear();
+                }
             }
             tree.extend(&mut leaves);
         }
@@ -126,24 +130,7 @@ impl<R: Rows> ShardVerifier<'_, R> {
         }
         let text = format!("shard {}: {size} entries, root {}", self.shard, data_encoding::BASE64.encode(&root));
         self.report.details.push(text);
-        if let Some(known) = self.known {
-            self.compare_with_known(&known, size);
-        }
-        Ok(())
-    }
-
-    /// Compares the audit log with a trusted checkpoint, which may be from before a restore.
-    fn compare_with_known(&mut self, known: &Checkpoint, size: u64) {
-        let from = restored::ending_statement(&self.restored, known, self.trusted);
-        if let Some(description) = from.and_then(|statement| restored::lost(statement, known)) {
-            self.report.details.push(format!("shard {}: {description}", self.shard));
-            self.report.lacks_known_entries = true;
-        } else if from.is_none() && known.origin != self.origin {
-            // Checkpoints of another cluster are reported once, for all shards together.
-        } else if !self.matches_known {
-            let what = "these entries differ from those signed earlier: the history was rewritten";
-            self.add_finding(&format!("entries 0 to {}", known.size - 1), &format!("{what}; {ADVICE}"));
-        } else if known.size > size {
+        if let Some(known) = pending.map_or_else(|| self.expected_prefixes(), Ok)?.first() {
             let what = format!(
                 "{} entries were signed earlier, but only {size} are present. Start the node to replay its Raft log; \
                  if they are still missing, the audit log was truncated",
@@ -151,6 +138,30 @@ impl<R: Rows> ShardVerifier<'_, R> {
             );
             self.add_finding("the end", &what);
         }
+        Ok(())
+    }
+
+    /// Returns the trusted checkpoints that the audit log must begin with, the longest first. Reports the entries that
+    /// restores and failovers have lost.
+    fn expected_prefixes(&mut self) -> Result<Vec<Checkpoint>> {
+        let mut prefixes = Vec::new();
+        for known in self.trusted.of_shard(self.shard) {
+            match restored::ending_statement(&self.restored, &known, self.trusted) {
+                Some(ending) if ending.size < known.size => {
+                    let copy = restored::copy_of_kept(&self.restored, ending, self.shard, self.trusted);
+                    restored::report_lost(self.report, ending, &known, copy.is_some());
+                    if let Some(copy) = copy {
+                        prefixes.push(Checkpoint { size: ending.size, root: copy.root_at(ending.size)?, ..known });
+                    }
+                }
+                // Checkpoints of another cluster are reported once, for all shards together.
+                None if known.origin != self.origin => {}
+                _ => prefixes.push(known),
+            }
+        }
+        prefixes.retain(|known| known.size > 0);
+        prefixes.sort_by_key(|known| Reverse(known.size));
+        Ok(prefixes)
     }
 
     /// Reads all stored entries, and computes the leaf hashes of entries `from..to`.

@@ -11,7 +11,8 @@ use hansard_domain::{Body, ClusterId, Header, Kind, PersonId, RequestId, RoomId,
 use hansard_evidence::{Checkpoint, Ledger, LedgerError, Note, Origin, Verifier};
 use hansard_export::{Manifest, proofs, shard_file_path};
 
-use super::copies::{ExportedRecord, count_missing, ends_early, has_later_entries, history_rewritten};
+use super::comparison::ExportedShard;
+use super::copies::{ExportedRecord, unknown_age};
 use super::entry::{ParsedEntry, position_of};
 use super::lines::{self, Expectations, FileFindings};
 use super::report::Report;
@@ -258,90 +259,29 @@ impl Export<'_> {
             }
             Err(LedgerError::TooFew { signed, voters, known_only: true }) => self.report.findings.push(format!(
                 "the checkpoint of shard {}: only {signed} of the {voters} nodes that store this audit log have signed \
-                 the checkpoint with a known key, but a majority is required. Either nodes were added or replaced \
-                 since you got the keys, or the export is forged. Obtain the current output of `hansard audit keys` \
-                 over a trusted channel, and pass it with --known",
+                 the checkpoint with a known key, but a majority is required. Either nodes were added or replaced, \
+                 as in a restore, or the export is forged. Obtain the output of `hansard audit keys` from the time of \
+                 the export over a trusted channel, and pass it with --known",
                 origin.shard
             )),
             Err(error) => self.report.findings.push(format!("the checkpoint of shard {}: {error}", origin.shard)),
         }
     }
 
-    /// Compares a shard's audit log with its trusted checkpoints and copies, including those from before a restore. The
-    /// export must be complete up to `complete_until_us`.
+    /// Compares a shard's audit log with its trusted checkpoints and copies. The export must be complete up to
+    /// `complete_until_us`.
     fn compare_with_trusted(&mut self, read: &CheckedShard, complete_until_us: i64) -> Result<()> {
-        let CheckedShard { shard, signed, checked, selected } = read;
-        let (shard, signed) = (*shard, *signed);
-        let (origin, is_full) = (Origin { cluster: self.cluster, shard }, self.must_be_complete(shard));
-        let end = signed.map_or(checked.entries, |signed| signed.size);
-        // Skip copies that include entries discarded by a forced failover, since their history has diverged. The
-        // checkpoint comparison below reports the loss.
-        let is_discarded = |before: &Checkpoint| {
-            restored::ending_statement(&checked.restored, before, self.known)
-                .is_some_and(|ending| ending.size < before.size)
+        let exported = ExportedShard {
+            origin: Origin { cluster: self.cluster, shard: read.shard },
+            signed: read.signed,
+            checked: &read.checked,
+            selected: (!self.must_be_complete(read.shard)).then_some(&read.selected.leaves),
+            should_contain: &|header| should_contain(&self.manifest, header, &read.selected),
+            complete_until_us,
+            until_us: self.until_us,
+            known: self.known,
         };
-        let discarded: Vec<u64> =
-            self.known.of_shard(shard).into_iter().filter(is_discarded).map(|it| it.size).collect();
-        for copy in self.known.copies.iter().filter(|copy| copy.origin == origin && !discarded.contains(&copy.size)) {
-            let exported = ExportedRecord {
-                origin,
-                end,
-                root: signed.map(|signed| signed.root),
-                selected: (!is_full).then_some(&selected.leaves),
-                should_contain: &|header| should_contain(&self.manifest, header, selected),
-                complete_until_us,
-            };
-            let compared = copy.compare(&exported)?;
-            self.report.findings.extend(compared.findings);
-            self.report.unchecked.extend(compared.later);
-        }
-        let mut is_reported = false;
-        for before in self.known.of_shard(shard) {
-            let restored = restored::ending_statement(&checked.restored, &before, self.known);
-            if let Some(statement) = restored
-                && let Some(description) = restored::lost(statement, &before)
-            {
-                self.report.details.push(format!("shard {shard}: {description}"));
-                self.report_lost(&before, statement.size, selected)?;
-                continue;
-            }
-            if restored.is_none() && before.origin != origin {
-                continue;
-            }
-            let now = signed.filter(|now| now.size == before.size).map(|now| now.root == before.root);
-            match now.or_else(|| checked.reached.iter().find(|(met, _)| *met == before).map(|(_, same)| *same)) {
-                Some(true) => break,
-                Some(false) => {
-                    self.report.findings.push(history_rewritten(shard, before.size));
-                    break;
-                }
-                // A complete copy was compared entry by entry above.
-                None if self.known.copies.iter().any(|copy| copy.origin == origin && copy.size >= before.size) => {}
-                // Report only the longest checkpoint that cannot be compared. Shorter checkpoints may still be
-                // comparable.
-                None if is_reported => {}
-                None if before.size > end && is_full => {
-                    is_reported = true;
-                    self.report_shorter(origin, (end, before.size), complete_until_us);
-                }
-                None => {
-                    is_reported = true;
-                    let what = format!("the known checkpoint of shard {shard} has {} entries", before.size);
-                    self.report.unchecked.push(format!("{what}: this partial export cannot be compared with it"));
-                }
-            }
-        }
-        Ok(())
-    }
-
-    /// Reports that a restore or failover has cut the log of a trusted checkpoint to `kept` entries.
-    fn report_lost(&mut self, before: &Checkpoint, kept: u64, selected: &SelectedEntries) -> Result<()> {
-        self.report.lacks_known_entries = true;
-        if let Some(until_us) = self.until_us {
-            let is_wanted = |header: &Header| should_contain(&self.manifest, header, selected);
-            self.report.findings.extend(restored::lost_until(self.known, (before, kept), until_us, &is_wanted)?);
-        }
-        Ok(())
+        exported.compare(&mut self.report)
     }
 
     /// Reports the shards that have a trusted checkpoint, but that the exported `meta` does not know. `clusters` lists
@@ -361,26 +301,32 @@ impl Export<'_> {
             } else if clusters.contains(&cluster) {
                 let what = "were lost in the restore, because the shard was added after the backup";
                 self.report.details.push(format!("shard {shard}: all {size} known entries {what}"));
-                self.report_lost(&before, 0, &SelectedEntries::default())?;
+                self.report.lacks_known_entries = true;
+                self.check_lost_shard(before.origin)?;
             }
         }
         Ok(())
     }
 
-    /// Reports an audit log that is shorter than a trusted checkpoint. Only the number of missing entries is known and,
-    /// from a watcher's file, the time of the newest.
-    fn report_shorter(&mut self, origin: Origin, (end, known): (u64, u64), complete_until_us: i64) {
-        let newest = self.known.watched.get(&origin);
-        // Only housekeeping entries are missing, and the cluster keeps writing those after every export.
-        if newest.is_some_and(|newest| newest.size <= end) {
-            return;
-        }
-        let missing = count_missing(known - end);
-        if newest.is_some_and(|newest| newest.time_us <= complete_until_us) {
-            self.report.findings.push(ends_early(origin.shard, end, &missing));
-        } else {
-            self.report.unchecked.push(has_later_entries(origin.shard, end, &missing));
-        }
+    /// Checks that a shard that a restore has lost had no entries that the user requires.
+    fn check_lost_shard(&mut self, origin: Origin) -> Result<()> {
+        let Some(until_us) = self.until_us else { return Ok(()) };
+        let Some(copy) = self.known.copies.iter().filter(|copy| copy.origin == origin).max_by_key(|copy| copy.size)
+        else {
+            self.report.unchecked.push(unknown_age(origin.shard));
+            return Ok(());
+        };
+        let compared = copy.compare(&ExportedRecord {
+            origin,
+            end: 0,
+            root: None,
+            is_cut: true,
+            selected: None,
+            should_contain: &|header| should_contain(&self.manifest, header, &SelectedEntries::default()),
+            complete_until_us: until_us,
+        })?;
+        self.report.findings.extend(compared.findings);
+        Ok(())
     }
 }
 

@@ -4,6 +4,7 @@
 
 mod attachments;
 pub mod certificate;
+mod comparison;
 mod copies;
 pub mod data_directory;
 mod derived_files;

@@ -44,6 +44,8 @@ pub(super) struct FileFindings {
     /// The trusted checkpoints that were reached, each with whether the root matched.
     pub(super) reached: Vec<(Checkpoint, bool)>,
     pub(super) restored: Vec<Statement>,
+    /// The sizes in `restored` at which the entries could not confirm the stated root.
+    pub(super) unconfirmed_sizes: Vec<u64>,
     /// Descriptions of the changes that forced failovers may have lost.
     pub(super) losses: std::collections::BTreeSet<String>,
 }
@@ -158,6 +160,7 @@ impl Pass<'_, '_> {
                 let what = "the restore entry does not match the entries before it: the restored history was altered";
                 return Some(what.to_owned());
             };
+            self.checked.unconfirmed_sizes.extend(Some(statement.size).filter(|size| *size != self.tree.size()));
             self.checked.restored.push(statement);
         }
         (self.next, self.last_us) = (header.index + 1, header.time_us);

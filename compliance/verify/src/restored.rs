@@ -1,14 +1,15 @@
 //! Reads the entry that marks a restore. It states which audit log was continued, and from which size.
 
-use anyhow::Result;
 use chrono::DateTime;
 use hansard_command::text;
 use hansard_domain::meta::MetaAction;
 use hansard_domain::restored::Statement;
+use hansard_domain::tree::Hash;
 use hansard_domain::{Body, Content, Header, Kind, ShardId, stored_text};
 use hansard_evidence::{Checkpoint, node_name};
 
-use super::copies::count_missing;
+use super::copies::RecordCopy;
+use super::report::Report;
 use super::trusted::TrustedState;
 
 /// Returns the restore statement of a `Restored` entry, or `None` for any other or a malformed entry.
@@ -67,32 +68,44 @@ pub(super) fn ending_statement<'a>(
     ours.find(|statement| statement.lost_voters().is_none_or(|lost| lost.iter().any(signed)))
 }
 
-/// Describes how many entries of an earlier checkpoint a restore or forced failover lost, if any.
-pub(super) fn lost(statement: &Statement, checkpoint: &Checkpoint) -> Option<String> {
-    let lost = checkpoint.size.checked_sub(statement.size).filter(|lost| *lost > 0)?;
-    let by = if statement.lost_voters().is_some() { "failover" } else { "restore" };
-    Some(format!("the last {lost} of {} known entries were lost in the {by}", checkpoint.size))
+/// Like [`ending_statement`], for a trusted copy.
+pub(super) fn ending_of_copy<'a>(
+    statements: &'a [Statement],
+    copy: &RecordCopy,
+    known: &TrustedState,
+) -> Option<&'a Statement> {
+    let unsigned = Checkpoint { origin: copy.origin, size: copy.size, root: Hash::default() };
+    let signed =
+        known.of_shard(copy.origin.shard).into_iter().find(|it| it.origin == copy.origin && it.size == copy.size);
+    ending_statement(statements, &signed.unwrap_or(unsigned), known)
 }
 
-/// Formats a finding if the evidence shows required entries up to `until_us` that were lost. The log that `before`
-/// belongs to was cut to `kept` entries. A checkpoint by itself has no times, so it shows nothing.
-pub(super) fn lost_until(
-    known: &TrustedState,
-    (before, kept): (&Checkpoint, u64),
-    until_us: i64,
-    should_contain: &dyn Fn(&Header) -> bool,
-) -> Result<Option<String>> {
-    let missing = match known.copies.iter().find(|copy| (copy.origin, copy.size) == (before.origin, before.size)) {
-        Some(copy) => copy.describe_from(kept, &|header| header.time_us <= until_us && should_contain(header))?,
-        None => (known.watched.get(&before.origin))
-            .filter(|newest| (kept + 1..=before.size).contains(&newest.size) && newest.time_us <= until_us)
-            .map(|newest| count_missing(newest.size - kept)),
-    };
-    Ok(missing.map(|missing| {
-        format!(
-            "shard {} is not complete up to --until: {missing}. A restore or failover lost them, so no later export \
-             has them. Keep your evidence",
-            before.origin.shard
-        )
-    }))
+/// Finds a trusted copy from before `ending` that has all of the entries that it kept.
+pub(super) fn copy_of_kept<'a>(
+    statements: &[Statement],
+    ending: &Statement,
+    shard: ShardId,
+    known: &'a TrustedState,
+) -> Option<&'a RecordCopy> {
+    let mut copies = known.copies.iter().filter(|copy| copy.origin.shard == shard && copy.size >= ending.size);
+    copies.find(|copy| ending_of_copy(statements, copy, known) == Some(ending))
+}
+
+/// Reports that `ending` has lost the last entries of a trusted checkpoint. The checkpoint then proves nothing about the
+/// entries that were kept, so they count as checked only if `is_compared` with a copy.
+pub(super) fn report_lost(report: &mut Report, ending: &Statement, before: &Checkpoint, is_compared: bool) {
+    let (shard, lost) = (before.origin.shard, before.size - ending.size);
+    let by = if ending.lost_voters().is_some() { "failover" } else { "restore" };
+    report
+        .details
+        .push(format!("shard {shard}: the last {lost} of {} known entries were lost in the {by}", before.size));
+    report.lacks_known_entries = true;
+    let unchecked = format!(
+        "shard {shard}: only an earlier full export or a witness folder can show that the {} entries that the {by} \
+         kept are unaltered",
+        ending.size
+    );
+    if !is_compared && ending.size > 0 && !report.unchecked.contains(&unchecked) {
+        report.unchecked.push(unchecked);
+    }
 }

@@ -3,6 +3,7 @@
 mod growth;
 mod key_change;
 mod profiles;
+mod restores;
 mod sample;
 mod tampers;
 
@@ -11,11 +12,9 @@ use std::fs;
 use std::path::Path;
 
 use bytes::Bytes;
-use hansard_domain::meta::cluster::failover::{FailoverAction, Successor};
-use hansard_domain::meta::{MetaAction, NodeInfo, SiteName};
+use hansard_domain::meta::{MetaAction, NodeInfo};
 use hansard_domain::read::RecordEntry;
 use hansard_domain::record::leaf_hashes;
-use hansard_domain::restored::{Statement, failover_source};
 use hansard_domain::tree::Frontier;
 use hansard_domain::{
     Body, ClusterId, Content, ContentState, Envelope, Header, Kind, PersonId, RequestId, RoomId, Salt, ShardId,
@@ -242,118 +241,10 @@ fn foreign_keys_and_checkpoints_are_reported() {
     assert!(found.contains("nodes were added or replaced") && !found.contains("omit"), "{found}");
 }
 
-/// Builds the audit logs of a cluster that was restored from the first `kept` texts of another cluster.
-fn restored(cluster: ClusterId, texts: &[&str], kept: usize) -> Records {
-    let [(_, mut meta), (_, mut messages)] = records(CLUSTER, texts);
-    messages.truncate(kept);
-    let statement = |entries: &[RecordEntry]| Statement {
-        cluster: CLUSTER,
-        size: entries.len() as u64,
-        root: tree(entries).root(),
-        until_us: 1_790_000_000_000_000,
-        source: "backup 7".to_owned(),
-        by: ["Ann Smith".to_owned(), "Bob Jones".to_owned()],
-    };
-    let node = NodeInfo { id: 7, name: "node7".into(), address: "h:1".into(), ..NodeInfo::default() };
-    let restore = MetaAction::Restore { cluster, node, statement: statement(&meta).to_string() };
-    for action in [restore, key(cluster, 7)] {
-        meta.push(entry(ShardId::META, meta.len() as u64, action.kind(), action.content()));
-    }
-    let reason = Content { reason: Some(statement(&messages).to_string()), ..Content::default() };
-    let begins = entry(SHARD, kept as u64, Kind::Restored, reason.encode());
-    messages.push(RecordEntry { header: Header { room: None, seq: None, ..begins.header }, ..begins });
-    let later_entries = [
-        (Kind::RoomRestored, 1_000, Some(kept as u64), Bytes::new()),
-        (Kind::Message, 1_001, None, Content::text_bytes("new")),
-    ];
-    for (kind, seq, target, content) in later_entries {
-        let next = entry(SHARD, messages.len() as u64, kind, content);
-        messages.push(RecordEntry { header: Header { seq: Some(seq), target, ..next.header }, ..next });
-    }
-    [(ShardId::META, meta), (SHARD, messages)]
-}
-
-// Promise tampering-is-found: A restored audit log is accepted if it continues the signed history, and lost entries are
-// reported.
-#[test]
-fn restored_log_verifies_and_reports_lost_entries() {
-    let (now, after) = (tempfile::tempdir().unwrap(), ClusterId::from_bytes([9; 16]));
-    write(now.path(), after, &restored(after, &TEXTS, 3), &[7]);
-    let report = |texts: &[&str]| {
-        let before = tempfile::tempdir().unwrap();
-        export(before.path(), CLUSTER, texts);
-        verify(now.path(), &checkpoints(before.path()))
-    };
-    let shorter = report(&TEXTS[..2]);
-    assert!(shorter.findings.is_empty(), "{:?}", shorter.findings);
-    assert!(shorter.details.iter().any(|line| line.contains("continues from 3 entries") && line.contains("Bob Jones")));
-    let longer = report(&TEXTS);
-    assert!(longer.findings.is_empty(), "{:?}", longer.findings);
-    assert!(longer.details.iter().any(|line| line.contains("the last 1 of 4 known entries")), "{:?}", longer.details);
-    let losses = |report: &Report| report.to_json("export", false)["possibleLosses"].to_string();
-    assert!(shorter.verdict().starts_with("is unaltered, but may be incomplete"), "{}", shorter.verdict());
-    assert!(losses(&shorter).contains("may have lost changes made after 2026-09-21"), "{}", losses(&shorter));
-    assert_eq!([&shorter, &longer].map(|report| losses(report).contains("--known has entries")), [false, true]);
-    let another = report(&["one", "never said"]);
-    assert!(another.findings.concat().contains("was rewritten"), "{:?}", another.findings);
-}
-
-/// Reads an export's checkpoints as trusted state, without its keys.
-#[test]
-fn entries_lost_in_a_restore_fail_a_later_until() {
-    let [before, now] = [(); 2].map(|()| tempfile::tempdir().unwrap());
-    let after = ClusterId::from_bytes([9; 16]);
-    export(before.path(), CLUSTER, &TEXTS);
-    write(now.path(), after, &restored(after, &TEXTS, 3), &[7]);
-    let known = trusted::read(&[before.path().to_owned()]).unwrap();
-    let is_reported = |until_us| {
-        let findings = exports::check(now.path(), &known, until_us).unwrap().findings;
-        findings.concat().contains("is not complete up to --until: 1 known entry is missing")
-    };
-    let lost_us = 1_790_000_000_000_003;
-    assert_eq!([None, Some(lost_us - 1), Some(lost_us)].map(is_reported), [false, false, true]);
-}
-
 fn checkpoints(folder: &Path) -> TrustedState {
     let mut known = TrustedState::default();
     for shard in [ShardId::META, SHARD] {
         known.learn(&fs::read_to_string(proofs::checkpoint_file(folder, shard)).unwrap()).unwrap();
     }
     known
-}
-
-// Promise tampering-is-found: A forced failover excuses only the checkpoints that a lost voter signed.
-#[test]
-fn failover_reports_loss_but_does_not_excuse_later_rewrites() {
-    let write_failed_over = |folder: &Path, text: &str| {
-        let [(_, mut meta), (_, mut messages)] = records(CLUSTER, &TEXTS[..2]);
-        let successor = Successor { node: 3, last: (1, 9), term: 7, lost: vec![1, 2] };
-        let statement = Statement {
-            cluster: CLUSTER,
-            size: 2,
-            root: tree(&messages).root(),
-            until_us: 1_790_000_000_000_000,
-            source: failover_source("denver", true, &successor.lost),
-            by: ["ann".to_owned(), "bob".to_owned()],
-        };
-        let site = SiteName::new("denver").unwrap();
-        let single_voter = MetaAction::SetPlacement { shard: ShardId::META, voters: vec![3], epoch: 2 };
-        for action in [MetaAction::Failover(FailoverAction::HandOver { site, shard: SHARD, successor }), single_voter] {
-            meta.push(entry(ShardId::META, meta.len() as u64, action.kind(), action.content()));
-        }
-        let reason = Content { reason: Some(statement.to_string()), ..Content::default() };
-        let begins = entry(SHARD, 2, Kind::Restored, reason.encode());
-        messages.push(RecordEntry { header: Header { room: None, seq: None, ..begins.header }, ..begins });
-        let next = entry(SHARD, 3, Kind::Message, Content::text_bytes(text));
-        messages.push(RecordEntry { header: Header { seq: Some(3), ..next.header }, ..next });
-        write(folder, CLUSTER, &[(ShardId::META, meta), (SHARD, messages)], &[3]);
-    };
-    let [office, now, other] = [(); 3].map(|()| tempfile::tempdir().unwrap());
-    export(office.path(), CLUSTER, &TEXTS);
-    write_failed_over(now.path(), "said");
-    write_failed_over(other.path(), "never said");
-    let report = verify(now.path(), &checkpoints(office.path()));
-    assert!(report.findings.is_empty(), "{:?}", report.findings);
-    assert!(report.details.concat().contains("the last 2 of 4 known entries were lost in the failover"));
-    assert!(findings(other.path(), &checkpoints(now.path())).contains("was rewritten"));
 }

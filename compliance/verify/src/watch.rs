@@ -109,7 +109,15 @@ pub async fn run(
     // Reject a state file from another cluster. Otherwise the watcher could wait for entries that never arrive.
     if let Some(note) = record.checkpoint(ShardId::META).await? {
         let found = Checkpoint::parse(&Note::parse(&note)?.text)?;
-        history.is_of(&found.origin).map_err(|error| Failure::refused(error.to_string()))?;
+        if let Err(Refused::Other { known, found }) = history.is_of(&found.origin) {
+            return Err(Failure::refused(format!(
+                "this is cluster {found}, but your saved checkpoints are from {known}. Either it was restored from a \
+                 backup, or it is a different cluster. Keep {} as evidence, verify a new export with it as --known, \
+                 and then use a new --state file",
+                state.display()
+            ))
+            .into());
+        }
     }
     let (seen, ledger, history) = (Mutex::new(seen), Mutex::default(), Mutex::new(history));
     let watch = Arc::new(Watch { name, seen, ledger, history, meta_turn: Default::default() });

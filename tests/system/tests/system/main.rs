@@ -79,6 +79,7 @@ mod record;
 mod releases;
 mod requests;
 mod residency;
+mod restore_evidence;
 mod restore_precautions;
 mod retention;
 mod room_sync;

@@ -1,0 +1,145 @@
+//! Compares a shard's exported audit log with the trusted checkpoints and copies, including those from before a restore
+//! or failover.
+
+use std::collections::BTreeMap;
+
+use anyhow::Result;
+use hansard_domain::Header;
+use hansard_domain::restored::Statement;
+use hansard_domain::tree::Hash;
+use hansard_evidence::{Checkpoint, Origin};
+
+use super::copies::{
+    ExportedRecord, RecordCopy, count_missing, ends_early, has_later_entries, history_rewritten, lost_before_until,
+    unknown_age,
+};
+use super::lines::FileFindings;
+use super::report::Report;
+use super::restored;
+use super::trusted::TrustedState;
+
+pub(super) struct ExportedShard<'a> {
+    pub(super) origin: Origin,
+    pub(super) signed: Option<Checkpoint>,
+    pub(super) checked: &'a FileFindings,
+    /// In a partial export: the leaf hashes of the selected entries, by index.
+    pub(super) selected: Option<&'a BTreeMap<u64, Hash>>,
+    /// Whether an entry should be in the export.
+    pub(super) should_contain: &'a dyn Fn(&Header) -> bool,
+    /// The time up to which the export must have all entries that the cluster has, in microseconds UTC.
+    pub(super) complete_until_us: i64,
+    /// The time up to which no restore or failover may have lost an entry. Only the user can require that.
+    pub(super) until_us: Option<i64>,
+    pub(super) known: &'a TrustedState,
+}
+
+impl ExportedShard<'_> {
+    pub(super) fn compare(&self, report: &mut Report) -> Result<()> {
+        for copy in self.known.copies.iter().filter(|copy| copy.origin.shard == self.origin.shard) {
+            self.compare_copy(copy, report)?;
+        }
+        // The logs whose longest checkpoint was compared or reported. Shorter checkpoints may still differ.
+        let mut settled: Vec<Origin> = Vec::new();
+        for before in self.known.of_shard(self.origin.shard) {
+            match restored::ending_statement(&self.checked.restored, &before, self.known) {
+                Some(ending) if ending.size < before.size => self.report_lost(ending, &before, report),
+                None if before.origin != self.origin => {}
+                _ => match self.begins_with(&before) {
+                    Some(false) => {
+                        report.findings.push(history_rewritten(self.origin.shard, before.size));
+                        break;
+                    }
+                    Some(true) => settled.push(before.origin),
+                    None if settled.contains(&before.origin) || self.has_copy(&before) => {}
+                    None => {
+                        settled.push(before.origin);
+                        self.report_not_compared(&before, report);
+                    }
+                },
+            }
+        }
+        Ok(())
+    }
+
+    fn end(&self) -> u64 {
+        self.signed.map_or(self.checked.entries, |signed| signed.size)
+    }
+
+    /// Whether the exported log has the checkpoint's root at its size. Returns `None` if the export cannot show that.
+    fn begins_with(&self, before: &Checkpoint) -> Option<bool> {
+        let now = self.signed.filter(|now| now.size == before.size).map(|now| now.root == before.root);
+        now.or_else(|| self.checked.reached.iter().find(|(met, _)| met == before).map(|(_, same)| *same))
+    }
+
+    /// Whether a copy has all of the checkpoint's entries, and so was compared entry by entry.
+    fn has_copy(&self, before: &Checkpoint) -> bool {
+        self.known.copies.iter().any(|copy| copy.origin == before.origin && copy.size >= before.size)
+    }
+
+    fn compare_copy(&self, copy: &RecordCopy, report: &mut Report) -> Result<()> {
+        let current = ExportedRecord {
+            origin: self.origin,
+            end: self.end(),
+            root: self.signed.map(|signed| signed.root),
+            is_cut: false,
+            selected: self.selected,
+            should_contain: self.should_contain,
+            complete_until_us: self.complete_until_us,
+        };
+        let exported = match restored::ending_of_copy(&self.checked.restored, copy, self.known) {
+            Some(ending) => ExportedRecord {
+                end: ending.size,
+                root: Some(ending.root),
+                is_cut: true,
+                complete_until_us: self.until_us.unwrap_or(i64::MIN),
+                ..current
+            },
+            None if copy.origin == self.origin => current,
+            None => return Ok(()),
+        };
+        let compared = copy.compare(&exported)?;
+        report.findings.extend(compared.findings);
+        report.unchecked.extend(compared.later);
+        Ok(())
+    }
+
+    /// Reports a trusted checkpoint that is longer than what a restore or failover has kept.
+    fn report_lost(&self, ending: &Statement, before: &Checkpoint, report: &mut Report) {
+        let shard = self.origin.shard;
+        // A full export is compared through the statement's root, so its entries must have confirmed that root.
+        let is_comparable = self.selected.is_some() || !self.checked.unconfirmed_sizes.contains(&ending.size);
+        let has_copy = restored::copy_of_kept(&self.checked.restored, ending, shard, self.known).is_some();
+        restored::report_lost(report, ending, before, is_comparable && has_copy);
+        let Some(until_us) = self.until_us.filter(|until_us| *until_us > ending.until_us && !self.has_copy(before))
+        else {
+            return;
+        };
+        match self.known.watched.get(&before.origin).filter(|newest| newest.size <= before.size) {
+            // Only housekeeping entries were lost.
+            Some(newest) if newest.size <= ending.size => {}
+            Some(newest) if newest.time_us <= until_us => {
+                report.findings.push(lost_before_until(shard, &count_missing(newest.size - ending.size)));
+            }
+            _ => report.unchecked.push(unknown_age(shard)),
+        }
+    }
+
+    /// Reports a trusted checkpoint that the export does not reach, or cannot be compared with.
+    fn report_not_compared(&self, before: &Checkpoint, report: &mut Report) {
+        let (shard, end) = (self.origin.shard, self.end());
+        if before.size <= end || self.selected.is_some() {
+            let what = format!("the known checkpoint of shard {shard} has {} entries", before.size);
+            return report.unchecked.push(format!("{what}: this partial export cannot be compared with it"));
+        }
+        // Only the number of missing entries is known and, from a watcher's file, the time of the newest.
+        let missing = count_missing(before.size - end);
+        match self.known.watched.get(&self.origin) {
+            // Only housekeeping entries are missing, and the cluster keeps writing those after every export.
+            Some(newest) if newest.size <= end => {}
+            Some(newest) if newest.time_us <= self.complete_until_us => {
+                report.findings.push(ends_early(shard, end, &missing));
+            }
+            _ => report.unchecked.push(has_later_entries(shard, end, &missing)),
+        }
+    }
+}
