@@ -28,8 +28,8 @@ pub(crate) struct VerifyArgs {
     /// `hansard audit watch`. Obtain it independently of the party you are checking. Can be repeated.
     #[arg(long, value_name = "PATH")]
     known: Vec<PathBuf>,
-    /// Require the export to contain all entries from --known up to this time, such as 2026-04-01T00:00:00Z [default:
-    /// the time of the export].
+    /// Require an export to contain all entries from --known up to this time, such as 2026-04-01T00:00:00Z. By default,
+    /// it must contain those up to the time of the export, unless a restore or failover has lost them.
     #[arg(long, value_name = "TIME", value_parser = time)]
     until: Option<Timestamp>,
     /// A file with the entry that `hansard audit proof` printed. Needed only for proofs from earlier releases, which do
@@ -75,14 +75,20 @@ pub(super) fn run(args: &VerifyArgs) -> Result<Exit> {
         }
         return Ok(exit);
     }
+    let show_other = |mut report: Report| {
+        if args.until.is_some() {
+            report.add_unchecked("--until applies only to exports");
+        }
+        show(&report, &shown, args)
+    };
     if path.join("IDENTITY").exists() {
         let keys = args.cluster_key.clone().map(|file| KeyFile(file).keyring()).transpose()?;
         let store = OfflineStore::open(path, keys.as_ref())?
             .ok_or_else(|| Failure::usage(format!("no node has ever run on {shown}")))?;
-        return show(&check_data_directory(&store, &args.history_stores, &known)?, &shown, args);
+        return show_other(check_data_directory(&store, &args.history_stores, &known)?);
     }
     if let Some(report) = tiles::check(path, &known)? {
-        return show(&report, &shown, args);
+        return show_other(report);
     }
     let what = "is not an export, a witness directory, a node data directory or a file from `hansard audit proof`";
     Err(Failure::usage(format!("{shown} {what}")).into())

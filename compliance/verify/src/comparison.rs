@@ -4,9 +4,9 @@
 use std::collections::BTreeMap;
 
 use anyhow::Result;
-use hansard_domain::Header;
 use hansard_domain::restored::Statement;
 use hansard_domain::tree::Hash;
+use hansard_domain::{ClusterId, Header};
 use hansard_evidence::{Checkpoint, Origin};
 
 use super::copies::{
@@ -20,6 +20,8 @@ use super::trusted::TrustedState;
 
 pub(super) struct ExportedShard<'a> {
     pub(super) origin: Origin,
+    /// This cluster, and the clusters that it was restored from.
+    pub(super) clusters: &'a [ClusterId],
     pub(super) signed: Option<Checkpoint>,
     pub(super) checked: &'a FileFindings,
     /// In a partial export: the leaf hashes of the selected entries, by index.
@@ -35,14 +37,17 @@ pub(super) struct ExportedShard<'a> {
 
 impl ExportedShard<'_> {
     pub(super) fn compare(&self, report: &mut Report) -> Result<()> {
-        for copy in self.known.copies.iter().filter(|copy| copy.origin.shard == self.origin.shard) {
-            self.compare_copy(copy, report)?;
-        }
+        self.compare_copies(report)?;
         // The logs whose longest checkpoint was compared or reported. Shorter checkpoints may still differ.
         let mut settled: Vec<Origin> = Vec::new();
         for before in self.known.of_shard(self.origin.shard) {
             match restored::ending_statement(&self.checked.restored, &before, self.known) {
                 Some(ending) if ending.size < before.size => self.report_lost(ending, &before, report),
+                None if self.is_before_unseen_restore(before.origin) && !settled.contains(&before.origin) => {
+                    settled.push(before.origin);
+                    let what = "this partial export does not show which of the known entries the restore kept";
+                    report.unchecked.push(format!("shard {}: {what}", self.origin.shard));
+                }
                 None if before.origin != self.origin => {}
                 _ => match self.begins_with(&before) {
                     Some(false) => {
@@ -59,6 +64,16 @@ impl ExportedShard<'_> {
             }
         }
         Ok(())
+    }
+
+    pub(super) fn compare_copies(&self, report: &mut Report) -> Result<()> {
+        let mut copies = self.known.copies.iter().filter(|copy| copy.origin.shard == self.origin.shard);
+        copies.try_for_each(|copy| self.compare_copy(copy, report))
+    }
+
+    /// Whether a log was continued by a restore whose entry this partial export leaves out.
+    fn is_before_unseen_restore(&self, log: Origin) -> bool {
+        self.selected.is_some() && log != self.origin && self.clusters.contains(&log.cluster)
     }
 
     fn end(&self) -> u64 {
@@ -86,14 +101,10 @@ impl ExportedShard<'_> {
             should_contain: self.should_contain,
             complete_until_us: self.complete_until_us,
         };
+        let cut = ExportedRecord { is_cut: true, complete_until_us: self.until_us.unwrap_or(i64::MIN), ..current };
         let exported = match restored::ending_of_copy(&self.checked.restored, copy, self.known) {
-            Some(ending) => ExportedRecord {
-                end: ending.size,
-                root: Some(ending.root),
-                is_cut: true,
-                complete_until_us: self.until_us.unwrap_or(i64::MIN),
-                ..current
-            },
+            Some(ending) => ExportedRecord { end: ending.size, root: Some(ending.root), ..cut },
+            None if self.is_before_unseen_restore(copy.origin) => ExportedRecord { end: 0, root: None, ..cut },
             None if copy.origin == self.origin => current,
             None => return Ok(()),
         };

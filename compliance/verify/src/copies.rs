@@ -39,7 +39,7 @@ pub(super) struct ExportedRecord<'a> {
     pub(super) end: u64,
     /// The Merkle root, if the export has a signed checkpoint.
     pub(super) root: Option<Hash>,
-    /// Whether a restore or failover has lost the entries from `end` onwards.
+    /// Whether a restore or failover may have lost the entries from `end` onwards.
     pub(super) is_cut: bool,
     /// In a partial export: the leaf hashes of the selected entries, by index.
     pub(super) selected: Option<&'a BTreeMap<u64, Hash>>,
@@ -154,6 +154,13 @@ impl RecordCopy {
         Ok(())
     }
 
+    /// Whether the copy records a restore or a forced failover.
+    pub(super) fn has_restore(&self) -> Result<bool> {
+        let mut found = false;
+        self.for_each_entry(&mut |header, _| found |= header.kind == Kind::Restored)?;
+        Ok(found)
+    }
+
     /// Returns the Merkle root of the copy's first `size` entries.
     pub(super) fn root_at(&self, size: u64) -> Result<Hash> {
         let mut tree = Frontier::default();
@@ -172,7 +179,8 @@ impl RecordCopy {
             (MissingEntries::default(), MissingEntries::default(), MissingEntries::default());
         self.for_each_entry(&mut |header, leaf| {
             if header.index >= exported.end {
-                if (exported.should_contain)(header) {
+                let is_selected = exported.selected.is_some_and(|selected| selected.get(&header.index) == Some(&leaf));
+                if !is_selected && (exported.should_contain)(header) {
                     let is_required = header.time_us <= exported.complete_until_us;
                     if is_required { truncated.note(header) } else { later.note(header) }
                 }
@@ -233,8 +241,8 @@ pub(super) fn ends_early(shard: ShardId, end: u64, missing: &str) -> String {
 /// Formats the finding that a restore or failover has lost entries that the user requires.
 pub(super) fn lost_before_until(shard: ShardId, missing: &str) -> String {
     format!(
-        "shard {shard} is not complete up to --until: {missing}. A restore or failover lost them, so no later export \
-         has them. Keep your evidence"
+        "shard {shard} is not complete up to --until: {missing}. A restore or failover may have lost them. \
+         Keep your evidence"
     )
 }
 

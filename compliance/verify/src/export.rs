@@ -12,7 +12,7 @@ use hansard_evidence::{Checkpoint, Ledger, LedgerError, Note, Origin, Verifier};
 use hansard_export::{Manifest, proofs, shard_file_path};
 
 use super::comparison::ExportedShard;
-use super::copies::{ExportedRecord, unknown_age};
+use super::copies::unknown_age;
 use super::entry::{ParsedEntry, position_of};
 use super::lines::{self, Expectations, FileFindings};
 use super::report::Report;
@@ -29,8 +29,8 @@ struct SelectedEntries {
     messages: BTreeSet<(RoomId, u64)>,
 }
 
+#[derive(Default)]
 struct CheckedShard {
-    shard: ShardId,
     signed: Option<Checkpoint>,
     checked: FileFindings,
     selected: SelectedEntries,
@@ -40,6 +40,8 @@ struct Export<'a> {
     folder: &'a Path,
     manifest: Manifest,
     cluster: ClusterId,
+    /// This cluster, and the clusters that it was restored from.
+    clusters: Vec<ClusterId>,
     known: &'a TrustedState,
     ledger: Ledger,
     /// Whether the entries of `meta` match a checkpoint that enough trusted keys have signed. The keys that those
@@ -71,26 +73,34 @@ pub fn check(folder: &Path, known: &TrustedState, until_us: Option<i64>) -> Resu
         Err(error) => report.findings.push(format!("{error:#}; request the export again")),
     }
     let cluster = manifest.cluster.parse()?;
-    let ledger = Ledger::default();
-    let mut export =
-        Export { folder, manifest, cluster, known, ledger, is_ledger_trusted: false, noted_us: None, until_us, report };
-    let (mut clusters, mut records) = (vec![cluster], Vec::new());
+    let mut export = Export {
+        folder,
+        manifest,
+        cluster,
+        clusters: vec![cluster],
+        known,
+        ledger: Ledger::default(),
+        is_ledger_trusted: false,
+        noted_us: None,
+        until_us,
+        report,
+    };
     // `meta` comes first, since it defines which nodes may sign the checkpoints.
     let mut shards: Vec<ShardId> = read_to.keys().copied().collect();
     shards.sort_by_key(|shard| *shard != ShardId::META);
-    for shard in shards {
-        records.extend(export.check_shard(shard)?);
-    }
-    let complete_until_us = until_us.unwrap_or_else(|| export.export_time_us());
-    for read in &records {
-        clusters.extend(read.checked.restored.iter().map(|statement| statement.cluster));
-        export.compare_with_trusted(read, complete_until_us)?;
+    let records = shards.iter().map(|shard| export.check_shard(*shard)).collect::<Result<Vec<_>>>()?;
+    for (shard, read) in shards.into_iter().zip(&records) {
+        export.compare_with_trusted(shard, read.as_ref())?;
     }
     for shard in export.ledger.shards().filter(|shard| !read_to.contains_key(shard)) {
         export.report.findings.push(format!("the audit log of shard {shard} is missing; request the export again"));
     }
-    export.report_unknown_shards(&clusters)?;
-    check_cluster_ids(&mut export.report, known, &clusters);
+    export.report_unknown_shards()?;
+    export.report_failovers();
+    check_cluster_ids(&mut export.report, known, &export.clusters);
+    if until_us.is_some() && known.history.checkpoints().next().is_none() {
+        export.report.unchecked.push("--until needs a witness folder, an export or a watcher's file".to_owned());
+    }
     let Export { manifest, mut report, .. } = export;
     derived_files::check(folder, &manifest, &mut report)?;
     Ok(report)
@@ -189,6 +199,7 @@ impl Export<'_> {
         for statement in &checked.restored {
             self.report.details.push(restored::describe(shard, statement));
             self.report.add_restore(statement);
+            self.clusters.push(statement.cluster);
         }
         match &signed {
             // An added shard is never empty, so presenting it as empty is an omission too.
@@ -212,7 +223,7 @@ impl Export<'_> {
         if shard == ShardId::META {
             self.is_ledger_trusted = signed.is_some() && self.report.findings.len() == earlier_findings;
         }
-        Ok(Some(CheckedShard { shard, signed: signed.map(|(_, checkpoint)| checkpoint), checked, selected }))
+        Ok(Some(CheckedShard { signed: signed.map(|(_, checkpoint)| checkpoint), checked, selected }))
     }
 
     /// Reads a shard's signed checkpoint. A checkpoint that the manifest lists, but that is missing, is a finding.
@@ -268,25 +279,38 @@ impl Export<'_> {
         }
     }
 
-    /// Compares a shard's audit log with its trusted checkpoints and copies. The export must be complete up to
-    /// `complete_until_us`.
-    fn compare_with_trusted(&mut self, read: &CheckedShard, complete_until_us: i64) -> Result<()> {
+    /// Compares a shard with the trusted sources. `read` is `None` if the export has no entries of the shard.
+    fn compare_with_trusted(&mut self, shard: ShardId, read: Option<&CheckedShard>) -> Result<()> {
+        let absent = CheckedShard::default();
+        let CheckedShard { signed, checked, selected } = read.unwrap_or(&absent);
         let exported = ExportedShard {
-            origin: Origin { cluster: self.cluster, shard: read.shard },
-            signed: read.signed,
-            checked: &read.checked,
-            selected: (!self.must_be_complete(read.shard)).then_some(&read.selected.leaves),
-            should_contain: &|header| should_contain(&self.manifest, header, &read.selected),
-            complete_until_us,
+            origin: Origin { cluster: self.cluster, shard },
+            clusters: &self.clusters,
+            signed: *signed,
+            checked,
+            selected: (read.is_none() || !self.must_be_complete(shard)).then_some(&selected.leaves),
+            should_contain: &|header| should_contain(&self.manifest, header, selected),
+            complete_until_us: self.until_us.unwrap_or_else(|| self.export_time_us()),
             until_us: self.until_us,
             known: self.known,
         };
-        exported.compare(&mut self.report)
+        match read {
+            Some(_) => exported.compare(&mut self.report),
+            None if self.manifest.skipped.contains(&shard.to_string()) => Ok(()),
+            None => exported.compare_copies(&mut self.report),
+        }
     }
 
-    /// Reports the shards that have a trusted checkpoint, but that the exported `meta` does not know. `clusters` lists
-    /// this cluster and the clusters that it was restored from.
-    fn report_unknown_shards(&mut self, clusters: &[ClusterId]) -> Result<()> {
+    /// Reports the forced failovers for a user's export, which has none of the entries that describe them.
+    fn report_failovers(&mut self) {
+        if self.manifest.person.is_some() && self.report.losses.is_empty() {
+            let shards = self.ledger.shards().filter(|shard| self.ledger.lost_voters(*shard).is_some());
+            self.report.losses.extend(shards.map(|shard| format!("a failover of shard {shard} may have lost changes")));
+        }
+    }
+
+    /// Reports the shards that have a trusted checkpoint, but that the exported `meta` does not know.
+    fn report_unknown_shards(&mut self) -> Result<()> {
         let opened: BTreeSet<ShardId> = self.ledger.shards().collect();
         // A ledger that could not be read completely has its own finding.
         let (known, is_ledger_trusted) = (self.known, self.is_ledger_trusted);
@@ -298,34 +322,16 @@ impl Export<'_> {
             if cluster == self.cluster {
                 let what = format!("--known has {size} entries of shard {shard}, which was added after this export");
                 self.report.unchecked.push(what);
-            } else if clusters.contains(&cluster) {
+            } else if self.clusters.contains(&cluster) {
                 let what = "were lost in the restore, because the shard was added after the backup";
                 self.report.details.push(format!("shard {shard}: all {size} known entries {what}"));
                 self.report.lacks_known_entries = true;
-                self.check_lost_shard(before.origin)?;
+                self.compare_with_trusted(shard, None)?;
+                if self.until_us.is_some() && !known.copies.iter().any(|copy| copy.origin == before.origin) {
+                    self.report.unchecked.push(unknown_age(shard));
+                }
             }
         }
-        Ok(())
-    }
-
-    /// Checks that a shard that a restore has lost had no entries that the user requires.
-    fn check_lost_shard(&mut self, origin: Origin) -> Result<()> {
-        let Some(until_us) = self.until_us else { return Ok(()) };
-        let Some(copy) = self.known.copies.iter().filter(|copy| copy.origin == origin).max_by_key(|copy| copy.size)
-        else {
-            self.report.unchecked.push(unknown_age(origin.shard));
-            return Ok(());
-        };
-        let compared = copy.compare(&ExportedRecord {
-            origin,
-            end: 0,
-            root: None,
-            is_cut: true,
-            selected: None,
-            should_contain: &|header| should_contain(&self.manifest, header, &SelectedEntries::default()),
-            complete_until_us: until_us,
-        })?;
-        self.report.findings.extend(compared.findings);
         Ok(())
     }
 }

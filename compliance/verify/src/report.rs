@@ -64,6 +64,11 @@ impl Report {
         })
     }
 
+    /// Notes that something could not be checked.
+    pub fn add_unchecked(&mut self, what: &str) {
+        self.unchecked.push(what.to_owned());
+    }
+
     /// Notes that a shard's audit log continues an earlier one. A forced failover is in `losses` instead.
     pub(super) fn add_restore(&mut self, statement: &Statement) {
         if statement.lost_office().is_none() {

@@ -8,7 +8,7 @@ use hansard_domain::ClusterId;
 use hansard_domain::tree::{Frontier, Hash, leaf_hash};
 use hansard_evidence::{Checkpoint, Note, Tile, Verifier};
 
-use super::copies::read_tile;
+use super::copies::{RecordCopy, read_tile};
 use super::report::Report;
 use super::trusted::{TrustedState, check_cluster_ids};
 
@@ -99,7 +99,8 @@ fn check_log(log: &Path, known: &TrustedState, report: &mut Report) -> Result<Cl
             let later = leaves.split_off((before.size - tree.size()) as usize);
             tree.extend(&mut leaves);
             if tree.root() != before.root {
-                let what = "these entries differ from those signed earlier: the history was rewritten";
+                let what = "these entries differ from those signed earlier: the history was rewritten, unless a forced \
+                            failover has lost the known entries. To tell which, verify an export with the same --known";
                 add_finding(&format!("entries 0 to {}", before.size - 1), what);
             }
             leaves = later;
@@ -119,6 +120,9 @@ fn check_log(log: &Path, known: &TrustedState, report: &mut Report) -> Result<Cl
             origin.shard,
             before.size - size
         ));
+    }
+    if report.findings.is_empty() && RecordCopy::of_witness(log)?.map_or(Ok(false), |copy| copy.has_restore())? {
+        report.losses.insert(format!("a restore or failover of shard {} may have lost changes", origin.shard));
     }
     report.entries += size;
     report.details.push(format!("shard {}: {size} entries, signed by {signed} of {} nodes", origin.shard, keys.len()));

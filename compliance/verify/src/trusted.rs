@@ -88,7 +88,8 @@ pub(super) fn check_cluster_ids(report: &mut Report, known: &TrustedState, clust
     if let Some(other) =
         first.filter(|first| !clusters.contains(first) && !others.any(|known| clusters.contains(&known)))
     {
-        let advice = "pass this cluster's checkpoints with --known, or ask the operators why its id changed";
+        let advice = "pass this cluster's checkpoints with --known, or ask the operators why its id changed. Evidence \
+                      from after a restore cannot verify anything from before it";
         report.findings.push(format!(
             "the known checkpoints are from cluster {other}, but this is cluster {}: {advice}",
             clusters[0]
