@@ -11,109 +11,26 @@ cluster. All steps run unless some are named. Only `disk` needs root and the mou
 from __future__ import annotations
 
 import contextlib
-import dataclasses
-import json
 import os
 import pathlib
 import subprocess
 import sys
-import tempfile
-import threading
 
+from company import ROUTER, Company, Programs
 from exporters import Exporters
 from lossy_link import LossyLink
-from offices import Offices, Process, address, clock_ahead
-from prometheus import Prometheus, wait
+from offices import Process, address, clock_ahead
+from prometheus import wait
 from services import publish_signatures
 from slapd import Slapd
-from watch import NIGHTLY, Watch, quick_rules, refused
+from watch import NIGHTLY, refused
 
-# Thresholds that take too long to reach in a test, each with its replacement.
-TEST_THRESHOLDS = {
-    "ApplyBehind": [("> 10000", "> 20")],
-    "CheckpointsBehind": [("> 60", "> 5")],
-    "DiskFillsUp": [("+ 86400", "+ 600"), ("+ 7 * 86400", "+ 1200"), ("[1d]", "[1h]")],
-    "NoBackupsForADay": [("[2d:10m]) > 144", "[20s:1s]) > 10"), ("[1d]", "[1h]")],
-    "BackupMissing": [("> 3600", "> 10")],
-    "BackupsStopped": [("> 6 * 3600", "> 10")],
-    "BackupDrillMissing": [("> 8 * 86400", "> 10")],
-    "WebhooksWaiting": [("> 300", "> 5")],
-    "ArchiveBehind": [("> 86400", "> 15")],
-    "ArchiveCopiesRepaired": [("[1d]", "[1h]"), ("offset 1d", "offset 10s")],
-    "ArchiveFetchesFail": [("> 5", "> 0")],
-}
-# The rule that the runbook recommends to a company that does not monitor backups.
-BACKUPS_UNWATCHED = """
-  - name: own
-    rules:
-      - {record: "hansard:backups_unwatched", expr: vector(1)}
-"""
 # A browser's keys, from the example in RFC 8291.
 BROWSER_KEYS = {
     "p256dh": "BCVxsr7N/eNgVRqvHtD0zTZsEc6+VV+JvLexhqUzORcxaOzi6+AYWXvTBHm4bjyPjs7Vd8pZGH6SRpkNtoIAiw4=",
     "auth": "BTBZMqHH6r4Tts7J/aSIgg==",
 }
-ROUTER = "boston-router"
 DAY = 86_400
-
-
-@dataclasses.dataclass
-class Programs:
-    hansard: str
-    older: str
-    prometheus: str
-    scanners: str
-    slapd: str
-
-
-class Company(Watch):
-    """Nodes, a router and a Prometheus. A step adjusts their settings, and then calls `start`."""
-
-    def __init__(self, cleanup: contextlib.ExitStack, programs: Programs, nodes: list[str]) -> None:
-        super().__init__(cleanup, {})
-        self.cleanup, self.programs, self.nodes = cleanup, programs, nodes
-        self.folder = pathlib.Path(cleanup.enter_context(tempfile.TemporaryDirectory(prefix="hansard-alerts")))
-        self.offices = Offices(programs.hansard, self.folder, nodes, [ROUTER])
-        self.process = self.offices.processes
-        if len(nodes) == 1:
-            self.ignored.add("RedundancyLow")
-        for node in nodes:
-            self.process[node].settings["shards"] = "2"
-
-    def start(self, *exporters: str, extra_rules: str = BACKUPS_UNWATCHED) -> None:
-        self.cleanup.callback(self.stop)
-        scraped = [process.settings.get("metrics_listen") for process in self.process.values()]
-        self.targets = [*filter(None, scraped), *exporters]
-        rules = quick_rules(TEST_THRESHOLDS) + extra_rules
-        self.prometheus["all"] = Prometheus(self.programs.prometheus, self.folder / "prometheus", self.targets, rules)
-        self.cleanup.callback(self.prometheus["all"].stop)
-        self.offices.start(*self.nodes, ROUTER)
-
-    def stop(self) -> None:
-        """Stops the repeating actions first, so that they cannot start a process or write a file afterwards."""
-        self.is_stopped.set()
-        for thread in self.repeating:
-            thread.join()
-        self.offices.stop()
-
-    def query(self, query: str) -> list:
-        return self.prometheus["all"].query(query)
-
-    def expect(self, step: str, alerts: str, tolerated: str = "", **summaries: str) -> None:
-        self.await_alerts(step, {"all": set(alerts.split())}, tolerated, summaries)
-
-    def expect_silence(self, step: str) -> None:
-        """Waits for three seconds without alerts in which every process was scraped. A process that is briefly down
-        would also raise no alert.
-        """
-        others = f'ALERTS{{alertname!~"Hansard({"|".join(self.ignored)})"}}'
-        scraped = f"count(min_over_time(up[3s]) == 1 and up offset 3s) == {len(self.targets)}"
-        quiet = f"{scraped} unless on () count_over_time({others}[3s])"
-        wait(step, lambda: self.query(quiet), lambda: str(self.query(f"{others} or up == 0")))
-        self.report(step, "silence")
-
-    def keep_sending(self, room: str, pause: float) -> threading.Event:
-        return self.repeat_in_background(lambda: self.offices.send(room, "Is all well?"), pause)
 
 
 def replicas(company: Company) -> None:
@@ -353,17 +270,12 @@ def archive(company: Company) -> None:
 
 
 def webhooks(company: Company) -> None:
-    offices, policy = company.offices, company.folder / "policy.toml"
+    offices, router = company.offices, company.process[ROUTER].settings
     company.start()
     # No receiver listens at this address.
     receiver = address()
     host, port = receiver.split(":")
-    policy.write_text(f'[[webhook_targets]]\nhost = "{host}"\nport = {port}\nallow_http = true\n')
-    approval = json.loads(offices.run("policy", "propose", str(policy), "--output", "json"))["id"]
-    router = company.process[ROUTER].settings
-    second_operator = offices.issue("olga", "--role", "operator")
-    credentials = {"HANSARD_ROUTER": f"http://{router['grpc_listen']}", "HANSARD_TOKEN": second_operator}
-    offices.output("operator", "confirm", approval, env=credentials)
+    company.activate_policy(f'[[webhook_targets]]\nhost = "{host}"\nport = {port}\nallow_http = true\n')
     room = offices.create_room("builds")
     create = ["hook", "create", room, "CI", "--url", f"http://{receiver}"]
     wait("the policy allows the webhook", lambda: offices.run(*create))
@@ -372,6 +284,31 @@ def webhooks(company: Company) -> None:
     company.expect("no webhook worker runs", "WebhooksWaiting")
     offices.add_worker("webhooks", ["webhooks"], public_url=f"http://{router['ws_listen']}").start()
     company.expect_silence("the worker runs, and only the receiver is down")
+
+
+def policy_groups(company: Company) -> None:
+    offices = company.offices
+    company.start()
+    bot = offices.call("AccountService/CreateBot", requestId=os.urandom(16).hex(), name="Directory")["person"]["id"]
+    token = offices.run("token", "create", "SCIM", "--for", bot, "--scope", "provision")
+    user = offices.post("/scim/v2/Users", {"userName": "tom@example.com", "externalId": "tom"}, token)["id"]
+    trading, chess = (
+        offices.post("/scim/v2/Groups", {"displayName": name, "members": [{"value": user}]}, token)["id"]
+        for name in ("trading", "chess")
+    )
+    rule = '[[content]]\nname = "Promises"\nwords = ["guarantee"]\nbetween = ["trading"]\n'
+    company.activate_policy(f'[segments.trading]\ngroups = ["trading"]\n{rule}')
+
+    def leave(group: str) -> None:
+        removal = {"op": "remove", "path": f'members[value eq "{user}"]'}
+        patch = {"schemas": ["urn:ietf:params:scim:api:messages:2.0:PatchOp"], "Operations": [removal]}
+        offices.post(f"/scim/v2/Groups/{group}", patch, token, method="PATCH")
+
+    leave(chess)
+    company.expect_silence("a user leaves a group that no rule names")
+    leave(trading)
+    company.expect("the user leaves a group that a rule names", "PolicyGroupLeft")
+    company.expect_silence("no other user leaves")
 
 
 def pushes(company: Company) -> None:
@@ -471,7 +408,7 @@ STEPS = {
     step.__name__: step
     for step in (
         *(replicas, growth, redundancy, feed, neighbours, backups, backup_gap, archive),
-        *(webhooks, pushes, releases, clocks, disk, damage),
+        *(webhooks, policy_groups, pushes, releases, clocks, disk, damage),
     )
 }
 

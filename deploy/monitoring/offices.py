@@ -154,12 +154,13 @@ class Offices:
         credentials = {"HANSARD_ROUTER": router, "HANSARD_TOKEN": self.tokens["ann"]}
         return self.output(*arguments, env=os.environ | credentials)
 
-    def post(self, path: str, body: Json, token: str, router: str = "boston-router") -> Json:
+    def post(self, path: str, body: Json, token: str, router: str = "boston-router", method: str = "POST") -> Json:
         """Sends a JSON request. Raises `OSError` if it is refused."""
         url = f"http://{self.processes[router].settings['ws_listen']}{path}"
         headers = {"Authorization": f"Bearer {token}", "Content-Type": "application/json"}
-        with urllib.request.urlopen(urllib.request.Request(url, json.dumps(body).encode(), headers), timeout=20) as response:
-            return json.load(response)
+        request = urllib.request.Request(url, json.dumps(body).encode(), headers, method=method)
+        with urllib.request.urlopen(request, timeout=20) as response:
+            return json.loads(response.read() or "{}")
 
     def call(self, method: str, caller: str = "ann", router: str = "boston-router", **body: typing.Any) -> Json:
         return self.post(f"/v1/call/{method}", body, self.tokens[caller], router)

@@ -17,6 +17,7 @@ NIGHTLY = {
     *("FeedHoles", "ReleasesMixed", "ClocksNotBelieved", "SignaturesOld", "LeaversHeld", "TooFewShards"),
     *("RedundancyLow", "ShardsForming", "DiskDamaged", "DiskRepaired", "ErasureOverdue", "BackupGap"),
     *("ArchiveUnreadable", "ArchiveFetchesFail", "ArchiveObjectsLost", "ArchiveCopiesRepaired", "ArchiveBehind"),
+    "PolicyGroupLeft",
 }
 # Alerts that depend on the machine's disk, which other tests share.
 MACHINE_ALERTS = {"FsyncSlow", "DiskStalled", "DiskFillsUp"}
