@@ -15,6 +15,9 @@ const TIMEOUT_MS = 30_000;
 const RETRY_MS = 500;
 const BATCH_SIZE = 40;
 
+/** The messages after the room's read mark, or the unread replies in the user's inbox. */
+type UnreadKind = 'messages' | 'replies';
+
 interface ReadyFile {
   nodes: { metrics: string }[];
   routers: { name: string; ws: string }[];
@@ -195,20 +198,20 @@ export class Cluster {
   }
 
   /** Returns the user's number of unread messages in the room. */
-  async unreadCount(person: string, room: string): Promise<number> {
-    type Result = { unread: { messages?: string }[] };
+  async unreadCount(person: string, room: string, kind: UnreadKind = 'messages'): Promise<number> {
+    type Result = { unread: { messages?: string; replySeqs?: string[] }[] };
     const { unread } = await this.call<Result>(person, 'MessageService/ListUnread', { rooms: [room] });
-    return Number(unread[0]?.messages ?? 0);
+    return Number((kind === 'messages' ? unread[0]?.messages : unread[0]?.replySeqs?.length) ?? 0);
   }
 
   /**
    * Waits until the user has no unread messages in the room. A page only sends its read mark once the list has stopped
    * scrolling.
    */
-  async waitUntilRead(person: string, room: string): Promise<void> {
+  async waitUntilRead(person: string, room: string, kind: UnreadKind = 'messages'): Promise<void> {
     const deadline = Date.now() + TIMEOUT_MS;
-    while ((await this.unreadCount(person, room)) > 0) {
-      if (Date.now() > deadline) throw new Error(`${person} still has unread messages in ${room}`);
+    while ((await this.unreadCount(person, room, kind)) > 0) {
+      if (Date.now() > deadline) throw new Error(`${person} still has unread ${kind} in ${room}`);
       await wait(RETRY_MS);
     }
   }

@@ -74,11 +74,14 @@ export function threads(world: () => { cluster: Cluster; people: People }): void
     const alice = await people.openAs('alice', { path: `/rooms/${room}/${root + replies}`, ...PHONE });
     await waitUntilInView(alice.locator('.thread .message.sought'));
     await alice.getByRole('button', { name: 'Close' }).tap();
+    // The room's read mark skips the replies, which have a mark of their own.
+    await cluster.waitUntilRead('alice', room);
+    assert.equal(await cluster.unreadCount('alice', room, 'replies'), replies);
     await alice.getByRole('button', { name: `${replies} replies` }).tap();
     await waitUntilInView(alice.locator('.thread .new-line'));
-    assert.ok((await cluster.unreadCount('alice', room)) > 0);
+    assert.ok((await cluster.unreadCount('alice', room, 'replies')) > 0);
     await alice.locator('.thread').getByRole('button', { name: 'Jump to latest' }).tap();
-    await cluster.waitUntilRead('alice', room);
+    await cluster.waitUntilRead('alice', room, 'replies');
     await alice.getByRole('button', { name: 'Close' }).tap();
     await alice.getByRole('button', { name: `${replies} replies` }).waitFor();
     assert.equal(await alice.locator('.message').count(), 1);

@@ -132,7 +132,8 @@ export function text(world: () => { cluster: Cluster; people: People }): void {
     await waitForMessage(tessa, '👍🏽 old :tada: *new* ✅');
     await sendMessage(tessa, '/remind me on 2020-01-05 14:00 to pay');
     await tessa.getByText('That time has passed').waitFor();
-    await sendMessage(tessa, '/remind me to pay on 5 January at 2pm');
+    const date = new Date(Date.now() + 30 * 86_400_000).toLocaleDateString('en-GB', { day: 'numeric', month: 'long' });
+    await sendMessage(tessa, `/remind me to pay on ${date} at 2pm`);
     await tessa.getByText(/^Reminder set for .*, 14:00\./).waitFor();
     await tessa.context().close();
   });
