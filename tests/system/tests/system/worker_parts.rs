@@ -84,6 +84,14 @@ async fn wait_for_hits(person: &mut Person, numbers: &[u32]) -> bool {
     }
 }
 
+/// Searches until the result is complete. A search that overlaps a part's first commit for a shard is still marked.
+async fn wait_for_all_hits(person: &mut Person, numbers: &[u32]) {
+    let deadline = tokio::time::Instant::now() + TEST_TIMEOUT;
+    while wait_for_hits(person, numbers).await {
+        assert!(tokio::time::Instant::now() < deadline, "the result stays incomplete");
+    }
+}
+
 // Promise search-is-safe: The parts of an index answer as one, also for a shard that is added while they run. A missing
 // part never looks like a complete result.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
@@ -98,7 +106,7 @@ async fn search_parts_merge_follow_an_added_shard_and_report_a_missing_part() {
     let mut alice = Person::connect(&cluster, Over::Grpc, 0, "alice").await;
     let old_room = alice.create_room("old", Visibility::Private).await.id;
     alice.say(&old_room, "fox 1").await;
-    assert!(!wait_for_hits(&mut alice, &[1]).await);
+    wait_for_all_hits(&mut alice, &[1]).await;
     eventually("the second part has listed the shards", || cursors().contains("search#1/2")).await;
 
     // The added shard has the ordinal 1, so it belongs to the second part.
@@ -110,7 +118,7 @@ async fn search_parts_merge_follow_an_added_shard_and_report_a_missing_part() {
     for (number, room) in (2..).zip([&new_room, &new_room, &new_room, &old_room, &new_room, &old_room]) {
         alice.say(room, &format!("fox {number}")).await;
     }
-    assert!(!wait_for_hits(&mut alice, &[7, 6, 5, 4, 3, 2, 1]).await);
+    wait_for_all_hits(&mut alice, &[7, 6, 5, 4, 3, 2, 1]).await;
 
     drop(second);
     assert!(wait_for_hits(&mut alice, &[7, 5, 1]).await, "the result must be marked as incomplete");
@@ -119,7 +127,7 @@ async fn search_parts_merge_follow_an_added_shard_and_report_a_missing_part() {
     // One worker replaces both parts, and deletes their cursors.
     drop(first);
     let _only = start("first", "0/1");
-    assert!(!wait_for_hits(&mut alice, &[7, 6, 5, 4, 3, 2, 1]).await);
+    wait_for_all_hits(&mut alice, &[7, 6, 5, 4, 3, 2, 1]).await;
     eventually("only the new worker has cursors", || {
         let cursors = cursors();
         cursors.matches("search ").count() == 3 && !cursors.contains("search#")
