@@ -17,8 +17,7 @@ use crate::{member::ClusterMember, sync::Mutex};
 /// below a second.
 pub(crate) const PERIOD: Duration = Duration::from_millis(500);
 
-/// The timeout for a voter's signatures. A majority is enough to publish a checkpoint. Later signatures are added as
-/// they arrive.
+/// The timeout for a voter's signatures.
 const RESPONSE_TIMEOUT: Duration = Duration::from_secs(1);
 
 /// The maximum number of rounds in flight. Rounds overlap when a voter does not respond.
@@ -56,6 +55,15 @@ struct PendingCheckpoint {
 impl PendingCheckpoint {
     fn has_majority(&self) -> bool {
         self.signatures.len() > self.voters.len() / 2
+    }
+
+    /// Whether the checkpoint can be published while voters may still respond. That of `meta` waits for all of them,
+    /// because a verifier may know the keys of only some, and learns the other keys from this checkpoint.
+    fn is_ready(&self) -> bool {
+        match self.checkpoint.origin.shard {
+            ShardId::META => self.signatures.len() == self.voters.len(),
+            _ => self.has_majority(),
+        }
     }
 
     /// Adds a node's signature if it is valid, and returns whether it was.
@@ -204,10 +212,13 @@ async fn round(node: &ClusterMember, checkpoints: &Checkpoints, mut due: BTreeMa
             }
         }
     }
+    if let Some(meta) = due.get(&ShardId::META).filter(|meta| meta.has_majority() && !meta.is_ready()) {
+        checkpoints.publish(meta);
+    }
 }
 
 fn add_signature(checkpoints: &Checkpoints, gathered: &mut PendingCheckpoint, by: NodeId, signature: &[u8]) {
-    if gathered.add(by, signature) && gathered.has_majority() {
+    if gathered.add(by, signature) && gathered.is_ready() {
         checkpoints.publish(gathered);
     }
 }
@@ -225,4 +236,26 @@ async fn request_signatures(
         Some(response.ok()?.ok()?.into_inner().records)
     };
     (other, call.await.unwrap_or_default())
+}
+
+#[cfg(test)]
+mod tests {
+    use hansard_domain::ClusterId;
+    use hansard_evidence::{Origin, Signer, node_name};
+
+    use super::*;
+
+    #[test]
+    fn checkpoint_of_meta_waits_for_all_voters_and_others_for_a_majority() {
+        let cluster = ClusterId::from_bytes([8; 16]);
+        let signer = |node: NodeId| Signer::new(node_name(cluster, node), &[node as u8; 32]);
+        for (shard, needed) in [(ShardId::META, 5), (ShardId::from_bytes([1; 16]), 3)] {
+            let checkpoint = Checkpoint { origin: Origin { cluster, shard }, size: 7, root: [9; 32] };
+            let voters = (1..=5).map(|node| (node, Some(signer(node).verifier().clone()))).collect();
+            let mut pending = PendingCheckpoint { checkpoint, made_us: 0, voters, signatures: BTreeMap::new() };
+            let last = (1..=5)
+                .find(|node| pending.add(*node, &signer(*node).sign(&checkpoint.to_string())) && pending.is_ready());
+            assert_eq!(last, Some(needed));
+        }
+    }
 }
