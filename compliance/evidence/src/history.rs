@@ -69,8 +69,8 @@ pub enum Refused {
     /// The checkpoint belongs to a different cluster than the saved checkpoints.
     #[error(
         "this is cluster {found}, but your saved checkpoints are from {known}. Either it was restored from a backup, \
-         in which case its audit log states what is missing, or it is a different cluster. Check with its operators, \
-         then remove the saved checkpoints to continue"
+         in which case its audit log states what is missing, or it is a different cluster. Check with its operators. \
+         Keep the saved checkpoints as evidence, and continue without them"
     )]
     Other {
         /// The cluster of the saved checkpoints.
