@@ -15,7 +15,8 @@ use hansard_storage::ShardRows;
 use super::{Read, ReadContext, next_token, proofs::has_compliance_role};
 use crate::error::invalid;
 use crate::rpc::edge::rooms::imports::authorise;
-use crate::rpc::replicas::read_meta;
+use crate::rpc::replicas::{read_meta, replica};
+use crate::rpc::reply;
 
 impl Read for v1::ListImportsRequest {
     async fn read(self, cx: &ReadContext<'_>) -> Result<v1::ListImportsResponse, Status> {
@@ -112,5 +113,6 @@ pub(super) async fn manifests(
         }
         Ok(found)
     };
-    read_meta(cx.node, query).await
+    // A manifest never changes, and the leader of a room's shard need not lead `meta`.
+    replica(cx.node)?.read_applied(query).await.map_err(reply::reading)
 }
