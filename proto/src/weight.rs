@@ -105,6 +105,7 @@ pub fn response_kib(call: &Call) -> u32 {
         | Call::ResolveHook(_)
         | Call::CheckHook(_)
         | Call::ClaimConversation(_)
+        | Call::FindImportedRooms(_)
         | Call::EnterBranch(_)
         | Call::Ping(_)
         | Call::ReportRefusals(_)

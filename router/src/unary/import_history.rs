@@ -7,7 +7,7 @@ use hansard_domain::{ClusterId, PersonId, Refusal, RequestId, RoomId};
 use hansard_proto::cluster::v1::node_call::Call;
 use hansard_proto::cluster::v1::node_reply::Outcome;
 use hansard_proto::cluster::v1::{
-    ClaimConversation, ImportItems, ImportRoom, ImportedFiles, PreviewImportRoom, WithdrawImport,
+    ClaimConversation, FindImportedRooms, ImportItems, ImportRoom, ImportedFiles, PreviewImportRoom, WithdrawImport,
 };
 use hansard_proto::convert::bytes;
 use hansard_proto::convert::import_request::required_line;
@@ -41,7 +41,11 @@ async fn import_channel(cx: &Cx<'_>, request: &v1::ImportRoomRequest) -> Result<
         slot: rooms::wanted_slot(cx, &request.home, claim_address(&request.conversation))?.map(u32::from),
         ..ClaimConversation::default()
     };
-    find_or_create(cx, request, claim_channel(cx, claim).await?.ok_or_else(unexpected_response)?).await
+    let channel = Channel::claim(cx, claim).await?;
+    match channel.find_room(cx).await? {
+        Some(room) => import_room(cx, request, room, true).await,
+        None => find_or_create(cx, request, |cluster| channel.room_id(cluster)).await,
+    }
 }
 
 /// Only nodes know an import's workspace, so the conversation's id decides which shard keeps the claim.
@@ -49,22 +53,52 @@ fn claim_address(conversation: &str) -> RoomId {
     RoomId::derive_room(ClusterId::default(), PersonId::SYSTEM, RequestId::from_parts(&[conversation.as_bytes()]))
 }
 
-/// Returns the function that derives a channel's room id from a cluster id, or `None` if a lookup finds no claim.
-async fn claim_channel(
-    cx: &Cx<'_>,
-    claim: ClaimConversation,
-) -> Result<Option<impl Fn(ClusterId) -> RoomId + use<>>, Fault> {
-    let address = claim_address(&claim.conversation);
-    let Outcome::ClaimedConversation(claimed) = call(cx, address, Call::ClaimConversation(claim)).await? else {
-        return Err(unexpected_response());
-    };
-    let slot = claimed.slot.map(u16::try_from).transpose().map_err(|_| unexpected_response())?;
-    Ok(RequestId::from_slice(&claimed.request_id).ok().map(|id| {
-        move |cluster| {
-            let room = RoomId::derive_room(cluster, PersonId::SYSTEM, id);
-            slot.map_or(room, |slot| room.in_slot(slot))
+/// What decides the id of a channel's room.
+struct Channel {
+    address: RoomId,
+    request: RequestId,
+    slot: Option<u16>,
+}
+
+impl Channel {
+    async fn claim(cx: &Cx<'_>, claim: ClaimConversation) -> Result<Self, Fault> {
+        let address = claim_address(&claim.conversation);
+        let Outcome::ClaimedConversation(claimed) = call(cx, address, Call::ClaimConversation(claim)).await? else {
+            return Err(unexpected_response());
+        };
+        let slot = claimed.slot.map(u16::try_from).transpose().map_err(|_| unexpected_response())?;
+        let request = RequestId::from_slice(&claimed.request_id).map_err(|_| unexpected_response())?;
+        Ok(Self { address, request, slot })
+    }
+
+    fn room_id(&self, cluster: ClusterId) -> RoomId {
+        let room = RoomId::derive_room(cluster, PersonId::SYSTEM, self.request);
+        self.slot.map_or(room, |slot| room.in_slot(slot))
+    }
+
+    /// Searches all shards for the room, if a restore or a failover may have lost the claim that chose its slot.
+    async fn find_room(&self, cx: &Cx<'_>) -> Result<Option<RoomId>, Fault> {
+        let (current, mut clusters) = cx.edge.directory().cluster().map_err(Fault::Node)?;
+        if clusters.is_empty() && cx.edge.directory().failover_count(Target::Room(self.address)) == 0 {
+            return Ok(None);
         }
-    }))
+        clusters.push(current);
+        let derive = |cluster| bytes(RoomId::derive_room(cluster, PersonId::SYSTEM, self.request));
+        let find = FindImportedRooms { derived_ids: clusters.into_iter().map(derive).collect() };
+        let mut rooms = Vec::new();
+        for shard in 0..cx.confirmed_shards().await? {
+            match cx.call_node(Target::Ordinal(shard), Call::FindImportedRooms(find.clone())).await {
+                Ok(Outcome::ImportedRooms(found)) => rooms.extend(found.rooms),
+                Ok(_) => return Err(unexpected_response()),
+                // A node of release 0.4.0 cannot search.
+                Err(fault) if fault.has_reason(reason::INVALID_ARGUMENT) => {}
+                Err(fault) => return Err(fault),
+            }
+        }
+        let rooms = rooms.iter().filter_map(|room| RoomId::from_slice(room).ok());
+        // Release 0.4.0 may have created a second room, in which the later imports have continued.
+        Ok(rooms.min_by_key(|room| Some(room.slot()) != self.slot))
+    }
 }
 
 impl Serve for v1::PreviewImportRoomRequest {
@@ -88,11 +122,12 @@ impl Serve for v1::PreviewImportRoomRequest {
                 // A node of release 0.4.0 takes the lookup for a claim of the import 0.
                 let is_older = |fault: &Fault| fault.has_reason(Refusal::ImportUnknown.reason());
                 let too_low = || Fault::Node(status::from_refusal(Refusal::LevelTooLow));
-                match claim_channel(cx, lookup).await.map_err(|it| if is_older(&it) { too_low() } else { it })? {
-                    Some(derive) => clusters.into_iter().map(derive).collect(),
-                    // No room has this id, but any shard can apply the policy.
-                    None => return preview(claim_address(&wanted.conversation)).await,
+                let channel =
+                    Channel::claim(cx, lookup).await.map_err(|it| if is_older(&it) { too_low() } else { it })?;
+                if let Some(room) = channel.find_room(cx).await? {
+                    return preview(room).await;
                 }
+                clusters.into_iter().map(|cluster| channel.room_id(cluster)).collect()
             }
         };
         let mut response = Self::Response::default();
@@ -139,17 +174,25 @@ async fn find_or_create(
     for cluster in clusters {
         let (first, must_exist) = (derive(cluster), cluster != current);
         for failovers in 0..=cx.edge.directory().failover_count(Target::Room(first)) {
-            let room = first.after_failovers(failovers);
-            let import = ImportRoom { request: request.encode_to_vec().into(), room: bytes(room), must_exist };
-            match call(cx, room, Call::ImportRoom(import)).await {
+            match import_room(cx, request, first.after_failovers(failovers), must_exist).await {
                 Err(fault) if fault.has_reason(reason::ROOM_ID_RETIRED) => {}
                 Err(fault) if must_exist && fault.has_reason(Refusal::RoomUnknown.reason()) => {}
-                outcome => return decode(outcome?),
+                outcome => return outcome,
             }
         }
     }
     let text = "this router has not learned of the shard's failover yet";
     Err(Fault::Node(refuse::unavailable(reason::DIRECTORY_STALE, text)))
+}
+
+async fn import_room(
+    cx: &Cx<'_>,
+    request: &v1::ImportRoomRequest,
+    room: RoomId,
+    must_exist: bool,
+) -> Result<v1::ImportRoomResponse, Fault> {
+    let import = ImportRoom { request: request.encode_to_vec().into(), room: bytes(room), must_exist };
+    decode(call(cx, room, Call::ImportRoom(import)).await?)
 }
 
 impl Serve for v1::ImportItemsRequest {

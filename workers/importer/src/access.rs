@@ -43,6 +43,10 @@ pub struct ExpectedRefusal {
     pub description: String,
 }
 
+/// What an export can do after a failover or the loss of a shard.
+pub(super) const LOST_ERASURES: &str = "can add erased or deleted messages again, if a failover or a lost shard has lost \
+                                        both their import and their removal; repeat those removals after the import";
+
 fn correction(kind: &'static str, name: &str, description: String) -> AccessChange {
     AccessChange { kind, name: name.to_owned(), description, is_wider: false, is_correction: true }
 }
@@ -65,6 +69,9 @@ pub(super) fn changes(survey: &Survey, cluster: Option<(&Mapping, &Earlier)>) ->
         let description = "is older than an export that was imported, so it changes no members, deletes nothing, and \
                            can add messages that were deleted since";
         add("older_export", false, "the export", description);
+    }
+    if earlier.may_have_lost_erasures {
+        add("lost_erasures", true, "the export", LOST_ERASURES);
     }
     for Participant { user, account, .. } in &mapping.0 {
         let Ok(account) = account else { continue };

@@ -3,7 +3,7 @@
 use std::collections::HashMap;
 
 use anyhow::Result;
-use hansard_client::v1::{GetUserMatchesRequest, Import, ImportManifest, Person, UserMatch};
+use hansard_client::v1::{ActState, GetUserMatchesRequest, Import, ImportManifest, Person, UserMatch};
 use hansard_client::{Client, pages};
 use hansard_domain::limits::MAX_IMPORTED_USERS;
 use hansard_domain::meta::compliance::imports::locked_account_id;
@@ -21,6 +21,8 @@ pub(super) struct Earlier {
     imports: Vec<Import>,
     /// Whether one of them has a more recent export, whose members and deletions then stand.
     pub(super) is_outdated: bool,
+    /// Whether a failover or a lost shard has followed one of them.
+    pub(super) may_have_lost_erasures: bool,
     matches: HashMap<String, UserMatch>,
     /// All accounts, by id.
     pub(super) people: HashMap<String, Person>,
@@ -43,7 +45,11 @@ impl Earlier {
         let imports = imports.iter().filter(|it| it.expires.is_some() && it.manifest.as_ref().is_some_and(is_own));
         let imports: Vec<Import> = imports.cloned().collect();
         let is_outdated = is_outdated(&imports, &survey.sha256, survey.span_us.map(|(_, last_us)| last_us));
-        let mut earlier = Self { imports, is_outdated, ..Self::unknown(client, survey).await? };
+        let may_have_lost_erasures = match imports.last() {
+            Some(first) => has_loss_since(client, first).await?,
+            None => false,
+        };
+        let mut earlier = Self { imports, is_outdated, may_have_lost_erasures, ..Self::unknown(client, survey).await? };
         // The first call only finds out whether the cluster has the method.
         let users = if earlier.imports.is_empty() { &[] } else { survey.users.as_slice() };
         for users in std::iter::once(&[][..]).chain(users.chunks(MAX_IMPORTED_USERS)) {
@@ -90,9 +96,21 @@ impl Earlier {
     }
 }
 
+/// Whether operators have approved a failover, or have declared a shard lost, since an import was requested.
+async fn has_loss_since(client: &Client, import: &Import) -> Result<bool> {
+    let acts = pages::all(async |size, token| {
+        client.acts(false, size, token).await.map(|page| (page.acts, page.next_page_token))
+    });
+    let mut losses = acts.await?.into_iter().filter(|act| act.rescue.is_some() || act.lost_shard.is_some());
+    Ok(losses.any(|act| act.state() == ActState::Done && order(act.ended) > order(import.requested)))
+}
+
+fn order(time: Option<prost_types::Timestamp>) -> Option<(i64, i32)> {
+    time.map(|time| (time.seconds, time.nanos))
+}
+
 /// Whether one of `imports`, which are sorted newest first, has a more recent export than this one.
 fn is_outdated(imports: &[Import], sha256: &str, last_us: Option<i64>) -> bool {
-    let order = |time: Option<prost_types::Timestamp>| time.map(|time| (time.seconds, time.nanos));
     let standing = imports.iter().filter(|it| it.withdrawn.is_none()).filter_map(|it| it.manifest.as_ref());
     let (manifests, own): (Vec<_>, _) = (standing.collect(), order(last_us.map(survey::timestamp)));
     // Of two exports with the same last message, the one that was first imported later is the more recent.

@@ -25,7 +25,7 @@ use super::review::Review;
 use super::send::{Baseline, Importer};
 use super::survey::{self, Survey};
 use super::uploads::UploadJournal;
-use super::{approval, progress, rooms};
+use super::{access, approval, progress, rooms};
 
 /// How long the client of a run must retry each request. This outlasts failovers and the restart of a router.
 pub const REQUEST_DEADLINE: Duration = Duration::from_secs(600);
@@ -58,6 +58,9 @@ pub async fn run(client: &Client, input: &Input, home: String, request_command: 
         return Ok(Outcome::AlreadyFinished(report, import.ended));
     }
 
+    if earlier.may_have_lost_erasures {
+        eprintln!("warning: the export {}", access::LOST_ERASURES);
+    }
     let left_out = report::left_out(&survey.omitted);
     let rooms_without_members = Review::new(&survey, &mapping).rooms_without_members;
     let report = RefCell::new(Report {

@@ -237,6 +237,9 @@ fn in_shard<'a>(node: &'a Arc<Node>, shard: &'a ShardHandle, principal: Principa
         Call::ClaimConversation(params) => {
             handler(imports::claim(node, shard, principal, params), Outcome::ClaimedConversation)
         }
+        Call::FindImportedRooms(params) => {
+            handler(imports::find_rooms(node, shard, principal, params), Outcome::ImportedRooms)
+        }
         Call::ImportRoom(params) => handler(imports::room(node, shard, principal, params), Outcome::Response),
         Call::ImportItems(params) => handler(imports::items(node, shard, principal, params), Outcome::Response),
         Call::PreviewImportRoom(params) => handler(imports::preview(node, shard, principal, params), Outcome::Response),

@@ -48,11 +48,24 @@ pub(crate) async fn claim(
     let claimed: Option<Outcome> =
         shard.claim_conversation(request, slot, may_be_new).await.map_err(reply::proposing)?;
     if is_lookup && claimed.is_none() {
-        return Ok(wire::ClaimedConversation::default());
+        return Ok(wire::ClaimedConversation { request_id: bytes(request), slot: None });
     }
     let claimed = convert::proposed(claimed.ok_or_else(|| reply::shards_forming(&params.site))?)?;
     let slot = claimed.seq.checked_sub(1).and_then(|slot| u32::try_from(slot).ok());
     Ok(wire::ClaimedConversation { request_id: bytes(request), slot })
+}
+
+pub(crate) async fn find_rooms(
+    node: &Arc<Node>,
+    shard: &ShardHandle,
+    principal: Principal,
+    params: &wire::FindImportedRooms,
+) -> Result<wire::ImportedRooms, Status> {
+    principal.require_operator(node).await?;
+    let derived: Vec<RoomId> =
+        params.derived_ids.iter().map(|id| id_of_bytes("derived_ids", id)).collect::<Result<_, _>>()?;
+    let rooms = shard.find_imported_rooms(derived).await.map_err(reply::reading)?;
+    Ok(wire::ImportedRooms { rooms: rooms.into_iter().map(bytes).collect() })
 }
 
 pub(crate) async fn room(

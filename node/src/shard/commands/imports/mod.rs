@@ -7,13 +7,14 @@ mod preview;
 mod room;
 mod withdrawal;
 
-use hansard_domain::{Action, Content, Kind, Outcome, PersonId, Refusal, RequestId, RuleId};
+use hansard_domain::{Action, Content, Kind, Outcome, PersonId, Refusal, RequestId, RoomId, RuleId, read};
 use hansard_policy::decide_import;
+use hansard_storage::ShardRows;
 
 pub(crate) use self::items::ImportedItems;
 pub(crate) use self::plan::ApprovedImport;
 pub(crate) use self::preview::RoomPreview;
-use crate::shard::error::{ProposeError, unreadable};
+use crate::shard::error::{ProposeError, ReadError, unreadable};
 use crate::shard::handle::ShardHandle;
 use crate::shard::propose::batch::{Permitted, permitted};
 use crate::shard::request::ProposeRequest;
@@ -38,6 +39,23 @@ impl ShardHandle {
         }
         // No permit is needed: the caller has checked the import's approval.
         self.put(Permitted::new(claim, self.level(), RuleId::PeopleClaim.number())).await.map(Some)
+    }
+
+    /// Returns the rooms whose id is one of `derived`, moved into any slot of this shard, after any of its failovers.
+    pub(crate) async fn find_imported_rooms(&self, derived: Vec<RoomId>) -> Result<Vec<RoomId>, ReadError> {
+        let (shard, view) = (self.id(), self.guard.lease.view());
+        let failovers = view.failover_counts.get(&shard).map_or(0, |count| count.failovers);
+        let find = move |rows: &ShardRows| {
+            let slots = (0..).take(view.slots.len());
+            let moved = slots.flat_map(|slot| derived.iter().map(move |id| id.in_slot(slot)));
+            let own = moved.filter(|id| view.shard_of(*id).is_some_and(|place| place.shard == shard));
+            let mut found = Vec::new();
+            for room in own.flat_map(|id| (0..=failovers).map(move |count| id.after_failovers(count))) {
+                found.extend(read::room_state(rows, room)?.map(|_| room));
+            }
+            Ok(found)
+        };
+        self.read(find).await
     }
 
     /// Proposes an imported entry that a forced failover lost, under the current policy.

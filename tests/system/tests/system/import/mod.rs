@@ -4,6 +4,7 @@ mod access;
 mod fetch;
 pub(crate) mod fixtures;
 mod interruptions;
+mod later_imports;
 mod mattermost;
 mod oidc;
 mod pairs;
