@@ -12,7 +12,7 @@ unsafe extern "C" {
     safe fn malloc_trim(pad: usize) -> c_int;
 }
 
-/// Starts a thread that releases the free pages of all arenas after each `period`, until the process ends.
+/// Starts a thread that releases the free pages of all arenas after each `period`, until the process exits.
 pub fn trim_periodically(period: Duration) -> io::Result<()> {
     let trim = move || {
         loop {
