@@ -4,8 +4,10 @@ use std::time::Duration;
 
 use tokio::time::Instant;
 
-/// How long a failure or a hang is remembered if no fetch succeeds.
-const MEMORY: Duration = Duration::from_secs(30);
+/// How long a failure is remembered if no fetch succeeds.
+const FAILING_FOR: Duration = Duration::from_secs(30);
+/// How long a hang is remembered. It is short, because users' reads fail meanwhile even if the stores are back.
+const HANGING_FOR: Duration = Duration::from_secs(10);
 
 #[derive(Default)]
 pub(super) struct Health {
@@ -31,10 +33,10 @@ impl Health {
     }
 
     pub(super) fn is_failing(&self) -> bool {
-        self.failed_at.is_some_and(|at| at.elapsed() < MEMORY)
+        self.failed_at.is_some_and(|at| at.elapsed() < FAILING_FOR)
     }
 
     pub(super) fn hangs(&self) -> bool {
-        self.hung_at.is_some_and(|at| at.elapsed() < MEMORY)
+        self.hung_at.is_some_and(|at| at.elapsed() < HANGING_FOR)
     }
 }

@@ -143,6 +143,20 @@ async fn no_read_waits_for_a_store_that_hangs_until_it_responds_again() {
     assert_eq!((get(&cache, 3).await, cache.is_failing()), (Some(rows(3)), false));
 }
 
+#[tokio::test(start_paused = true)]
+async fn first_read_ten_seconds_after_a_hang_waits_for_its_page() {
+    let (cache, store) = cache(1 << 20);
+    store.hangs.store(true, Ordering::Relaxed);
+    store.is_down.store(true, Ordering::Relaxed);
+    assert!(tokio::time::timeout(cache::HANGS_AFTER + LATENCY, get(&cache, 1)).await.is_err());
+    store.hangs.store(false, Ordering::Relaxed);
+    tokio::time::sleep(Duration::from_secs(10)).await;
+    // The fetch has failed, so nothing tells the cache that the store is back.
+    assert!(cache.is_failing());
+    store.is_down.store(false, Ordering::Relaxed);
+    assert_eq!(get(&cache, 2).await, Some(rows(2)));
+}
+
 // Promise resources-are-bounded.
 #[tokio::test(start_paused = true)]
 async fn feeds_take_at_most_half_of_a_full_cache_and_wait_for_their_fetches() {
