@@ -93,7 +93,8 @@ pub(crate) async fn run(args: NodeArgs) -> Result<Exit> {
     panics::abort_on_panic();
     hansard_os::memory::use_small_pages();
     #[cfg(target_env = "gnu")]
-    hansard_allocator::trim_periodically(Duration::from_secs(10)).context("cannot start a thread")?;
+    hansard_allocator::trim_periodically(Duration::from_secs(10))
+        .context("cannot start a thread. Raise the limit on processes (`ulimit -u`, or the container's PID limit)")?;
     let (name, data) = (config.name.clone(), config.data.clone());
     let (version, descriptors) = (env!("CARGO_PKG_VERSION"), descriptors::raise());
     let settings = settings::log_line(&settings)?;

@@ -168,3 +168,14 @@ fn binary_uses_mimalloc() {
     let output = hansard().arg("--version").env("MIMALLOC_VERBOSE", "1").output().unwrap();
     assert!(String::from_utf8_lossy(&output.stderr).contains("mimalloc"), "{output:?}");
 }
+
+/// `platform/allocator` tests that the thread releases memory.
+#[cfg(target_env = "gnu")]
+#[test]
+fn node_runs_the_thread_that_returns_freed_memory() {
+    let cluster = Cluster::start(&["--nodes", "1", "--routers", "1", "--shards", "1"]);
+    let threads = std::fs::read_dir(format!("/proc/{}/task", cluster.ready.nodes[0].pid)).unwrap();
+    let names: String =
+        threads.filter_map(|thread| std::fs::read_to_string(thread.ok()?.path().join("comm")).ok()).collect();
+    assert!(names.lines().any(|name| name == "malloc-trim"), "{names}");
+}
