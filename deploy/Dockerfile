@@ -2,7 +2,7 @@
 # Nodes, routers and workers all use this image. Build it from the repository root:
 #   docker build -f deploy/Dockerfile -t hansard:0.5.0 .
 
-FROM rust:1.95-slim-bookworm AS build
+FROM rust:1.100-slim-bookworm AS build
 # Versions are not pinned, because Debian removes a version when it publishes a fix.
 # hadolint ignore=DL3008
 RUN apt-get update \

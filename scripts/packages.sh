@@ -102,12 +102,12 @@ echo "packages: $(deploy/helm/package.sh "$folder") is the Helm chart"
 if [ -n "${INSTALL:-}" ]; then
     # `cargo install` ignores the checkout's cargo configuration, so pass that file to reuse the compiled
     # dependencies. Cargo cannot tell the crates of the two checkouts apart, so use a copy of the target directory
-    # without their fingerprints. Otherwise it would install the existing binary and compile nothing.
+    # without their build output. Otherwise it would install the existing binary and compile nothing.
     export ROCKSDB=bundled
     . scripts/env.sh
     mkdir "$scratch/target" "$scratch/trial"
-    [ ! -d "$(dirname "$program")/.fingerprint" ] || cp -a "$(dirname "$program")" "$scratch/target/"
-    rm -rf "$scratch"/target/*/.fingerprint/hansard-*
+    [ ! -d "$(dirname "$program")/build" ] || cp -a "$(dirname "$program")" "$scratch/target/"
+    rm -rf "$scratch"/target/*/build/hansard-*
     CARGO_TARGET_DIR=$scratch/target cargo install --config "$PWD/.cargo/config.toml" --git "file://$PWD" --locked --profile dist --root "$scratch/installed" hansard-cli
     (cd "$scratch/trial" && sh "$scratch/try.sh" "$scratch/installed/bin/hansard")
     echo "packages: cargo install from git builds a binary that runs a cluster"

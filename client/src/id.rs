@@ -61,7 +61,7 @@ impl fmt::Display for RequestId {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         const DIGITS: &[u8; 16] = b"0123456789abcdef";
         let mut text = [0; 32];
-        for (digits, byte) in text.chunks_exact_mut(2).zip(self.bytes()) {
+        for (digits, byte) in text.as_chunks_mut::<2>().0.iter_mut().zip(self.bytes()) {
             (digits[0], digits[1]) = (DIGITS[usize::from(byte >> 4)], DIGITS[usize::from(byte & 15)]);
         }
         f.write_str(std::str::from_utf8(&text).expect("digits are ASCII"))

@@ -28,7 +28,7 @@ fn open(dir: &Path) -> Result<Store, OpenError> {
 fn write_until_exit(dir: &Path) {
     let store = open(dir).unwrap();
     let shard = store.shard(id(1)).unwrap();
-    for index in 1.. {
+    for index in 1..=u64::MAX {
         shard.rows().commit(vec![put(&format!("{index:08}"), &"x".repeat(8_000))], mark(1, index)).unwrap();
         std::thread::sleep(Duration::from_micros(500));
     }

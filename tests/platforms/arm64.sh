@@ -7,6 +7,7 @@ set -euo pipefail
 native=$(realpath "$1")
 cd "$(dirname "$0")/../.."
 scripts/deps.sh build packages arm64
+triple=aarch64-unknown-linux-gnu
 source tests/platforms/cross.sh
 
 emulated=$PWD/tests/platforms/emulated.sh
@@ -24,10 +25,10 @@ if [ ! -d "$ROCKSDB_LIB_DIR" ]; then
 fi
 
 export CARGO_TARGET_AARCH64_UNKNOWN_LINUX_GNU_LINKER=aarch64-linux-gnu-gcc BINDGEN_EXTRA_CLANG_ARGS=-ffreestanding
-RUSTC_BOOTSTRAP=1 CARGO_INCREMENTAL=0 AWS_LC_SYS_NO_JITTER_ENTROPY=1 \
-    cargo rustc -Zbuild-std --locked --target aarch64-unknown-linux-gnu -p hansard-cli -- \
+CARGO_INCREMENTAL=0 AWS_LC_SYS_NO_JITTER_ENTROPY=1 \
+    cargo rustc --locked --target $triple -p hansard-cli -- \
     -C strip=symbols -C "link-arg=-Wl,-rpath-link=$root/usr/lib/aarch64-linux-gnu"
-program=$CARGO_TARGET_DIR/aarch64-unknown-linux-gnu/debug/hansard
+program=$CARGO_TARGET_DIR/$triple/debug/hansard
 
 export QEMU_LD_PREFIX=$root QEMU_CPU=neoverse-n1
 # The emulated, unoptimised binary would take minutes to read log segments of the full size.

@@ -123,8 +123,8 @@ fn references<'a>(tokens: &[Token<'a>]) -> Vec<Reference<'a>> {
             references.extend(use_leaves(tree, ["pub", ")"].contains(&previous)));
             1 + tree.len()
         } else {
-            let is_segment = |pair: &&[Token<'_>]| pair[0].text == "::" && is_name(pair[1].text);
-            let segments = after.chunks_exact(2).take_while(is_segment).map(|pair| pair[1].text);
+            let is_segment = |pair: &&[Token<'_>; 2]| pair[0].text == "::" && is_name(pair[1].text);
+            let segments = after.as_chunks().0.iter().take_while(is_segment).map(|pair| pair[1].text);
             let names: Vec<_> = [first.text].into_iter().chain(segments).collect();
             let length = 2 * names.len() - 1;
             // In `pub(in crate::shard)`, the path is not an import.

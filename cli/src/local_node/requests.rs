@@ -2,7 +2,6 @@
 //! signing key. The command writes a request file to the directory. The node polls for that file, and writes a response
 //! file.
 
-use std::convert::Infallible;
 use std::fs;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
@@ -22,7 +21,7 @@ const POLL_INTERVAL: Duration = Duration::from_millis(500);
 const RESPONSE_TIMEOUT: Duration = Duration::from_secs(20);
 
 /// Serves requests for as long as the node runs.
-pub(crate) async fn serve(node: &NodeHandle, data: &Path) -> Infallible {
+pub(crate) async fn serve(node: &NodeHandle, data: &Path) -> ! {
     loop {
         sleep(POLL_INTERVAL).await;
         for file_name in [INVITATION, KEY] {

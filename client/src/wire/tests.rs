@@ -116,7 +116,6 @@ fn trunk_send_queue_is_batched_and_bounded() {
     assert!(written(&mut trunk).iter().all(|message| message.len() < 1 << 20));
 }
 
-#[expect(clippy::result_large_err, reason = "the library's callback has this type")]
 fn accept_subprotocol(
     request: &Request,
     mut response: Response,

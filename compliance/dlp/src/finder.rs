@@ -146,7 +146,7 @@ impl Finder {
             for pattern in &of.patterns {
                 let regex = compile(pattern)?;
                 patterns.push(pattern);
-                counted.push((rule, Some(regex).filter(|_| of.min_matches > 1)));
+                counted.push((rule, (of.min_matches > 1).then_some(regex)));
             }
             let (numbers, near, times) = (of.numbers.clone(), !of.near.is_empty(), of.min_matches.max(1));
             rules.push(Rule { numbers, near, min_matches: times });

@@ -134,7 +134,7 @@ fn matrix(policy: &Policy) -> String {
             let one = |person, since, segments| RoomMember { person, role: Role::Member, since, segments };
             let stay = |contact| {
                 let people = vec![one(ACTOR, 1, own), one(OTHER, 2, theirs)];
-                let Ok(leaves) = members_to_evict(policy, people, |_| Ok::<_, std::convert::Infallible>(contact));
+                let Ok(leaves) = members_to_evict(policy, people, |_| Ok::<_, !>(contact));
                 if leaves.is_empty() { "yes" } else { "no   the later member is removed" }
             };
             writeln!(text, "  {:<24} {join}", "join their public room").expect("writing to a string cannot fail");

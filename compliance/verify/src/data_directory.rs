@@ -272,7 +272,7 @@ impl<R: Rows> ShardVerifier<'_, R> {
     /// Reports the entries whose computed hashes differ from the leaf hashes that the node stored.
     fn compare(&mut self, from: u64, leaves: &[Hash]) -> Result<(), R::Error> {
         let mut mismatches = HashSet::new();
-        for (row, number) in leaves.chunks_exact(256).zip(from / 256..) {
+        for (row, number) in leaves.as_chunks::<256>().0.iter().zip(from / 256..) {
             let stored = self.rows.get(hansard_domain::Table::Leaves, &number.to_be_bytes())?.unwrap_or_default();
             let (stored, _) = stored.as_chunks::<32>();
             mismatches

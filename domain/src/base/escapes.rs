@@ -33,7 +33,8 @@ fn json_escape<T>(chars: &[(char, T)]) -> Option<(char, usize)> {
 
 fn percent_escape<T>(chars: &[(char, T)]) -> Option<(char, usize)> {
     let mut bytes = [0; 4];
-    for (at, escape) in chars.chunks_exact(3).take(bytes.len()).take_while(|escape| escape[0].0 == '%').enumerate() {
+    let (escapes, _) = chars.as_chunks::<3>();
+    for (at, escape) in escapes.iter().take(bytes.len()).take_while(|escape| escape[0].0 == '%').enumerate() {
         bytes[at] = u8::try_from(hex(&escape[1..])?).ok()?;
         if let Ok(text) = str::from_utf8(&bytes[..=at]) {
             return Some((text.chars().next()?, 3 * (at + 1)));

@@ -384,7 +384,7 @@ fn first_12_bits(bytes: &[u8; 16]) -> u16 {
 fn fmt_hex(bytes: &[u8; 16], f: &mut fmt::Formatter<'_>) -> fmt::Result {
     const DIGITS: &[u8; 16] = b"0123456789abcdef";
     let mut text = [0; 32];
-    for (digits, byte) in text.chunks_exact_mut(2).zip(bytes) {
+    for (digits, byte) in text.as_chunks_mut::<2>().0.iter_mut().zip(bytes) {
         digits[0] = DIGITS[usize::from(byte >> 4)];
         digits[1] = DIGITS[usize::from(byte & 0xf)];
     }

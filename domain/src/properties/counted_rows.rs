@@ -1,7 +1,6 @@
 //! Rows that count what is read from them.
 
 use std::cell::Cell;
-use std::convert::Infallible;
 
 use bytes::Bytes;
 
@@ -28,9 +27,9 @@ impl<'a> CountedRows<'a> {
 }
 
 impl Rows for CountedRows<'_> {
-    type Error = Infallible;
+    type Error = !;
 
-    fn get(&self, table: Table, key: &[u8]) -> Result<Option<Bytes>, Infallible> {
+    fn get(&self, table: Table, key: &[u8]) -> Result<Option<Bytes>, !> {
         let row = self.rows.get(table, key)?.filter(|_| self.hidden != Some(table));
         self.count(key.len() + row.as_ref().map_or(0, Bytes::len));
         Ok(row)
@@ -43,7 +42,7 @@ impl Rows for CountedRows<'_> {
         to: &[u8],
         reverse: bool,
         visit: &mut dyn FnMut(&[u8], &[u8]) -> bool,
-    ) -> Result<(), Infallible> {
+    ) -> Result<(), !> {
         self.count(0);
         self.rows.scan(table, from, to, reverse, &mut |key, row| {
             self.count(key.len() + row.len());

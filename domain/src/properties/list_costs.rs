@@ -1,6 +1,5 @@
 //! Checks that the time index changes no list, and makes the cost of a page independent of the user's number of rooms.
 
-use std::convert::Infallible;
 use std::fmt::Debug;
 
 use super::counted_rows::CountedRows;
@@ -24,7 +23,7 @@ const LISTS: [&str; 7] = ["inbox", "mentions", "followed", "saved", "scheduled",
 
 type Page = Listing<(Position, String)>;
 
-fn describe<T: Debug>(page: Result<Listing<T>, Infallible>, position: impl Fn(&T) -> Position) -> Page {
+fn describe<T: Debug>(page: Result<Listing<T>, !>, position: impl Fn(&T) -> Position) -> Page {
     let Ok(Listing { items, more }) = page;
     Listing { items: items.into_iter().map(|item| (position(&item), format!("{item:?}"))).collect(), more }
 }

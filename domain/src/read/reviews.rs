@@ -50,7 +50,7 @@ pub fn reviews<R: Rows>(
         }
         !listing.more
     })?;
-    Ok((listing.items, Some(last).filter(|_| listing.more)))
+    Ok((listing.items, listing.more.then_some(last)))
 }
 
 /// Returns a review item by its number, whether pending or decided.

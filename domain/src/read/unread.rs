@@ -279,7 +279,6 @@ pub(crate) fn outline<R: Rows>(rows: &R, room: RoomId, entries: &[(u64, EventRow
 
 #[cfg(test)]
 mod tests {
-    use std::convert::Infallible;
 
     use bytes::Bytes;
 
@@ -297,9 +296,9 @@ mod tests {
     }
 
     impl Rows for TornRows {
-        type Error = Infallible;
+        type Error = !;
 
-        fn get(&self, table: Table, key: &[u8]) -> Result<Option<Bytes>, Infallible> {
+        fn get(&self, table: Table, key: &[u8]) -> Result<Option<Bytes>, !> {
             if table == Table::Room { self.room.get(table, key) } else { self.others.get(table, key) }
         }
 
@@ -310,7 +309,7 @@ mod tests {
             to: &[u8],
             reverse: bool,
             visit: &mut dyn FnMut(&[u8], &[u8]) -> bool,
-        ) -> Result<(), Infallible> {
+        ) -> Result<(), !> {
             self.others.scan(table, from, to, reverse, visit)
         }
     }

@@ -1,7 +1,6 @@
 //! The only interface between the rules and storage: tables of bytes, ordered by key.
 
 use std::collections::BTreeMap;
-use std::convert::Infallible;
 use std::fmt;
 use std::ops::{Bound, Deref};
 
@@ -405,9 +404,9 @@ impl MemRows {
 }
 
 impl Rows for MemRows {
-    type Error = Infallible;
+    type Error = !;
 
-    fn get(&self, table: Table, key: &[u8]) -> Result<Option<Bytes>, Infallible> {
+    fn get(&self, table: Table, key: &[u8]) -> Result<Option<Bytes>, !> {
         Ok(self.rows.get(&(table, key.to_vec())).cloned())
     }
 
@@ -418,7 +417,7 @@ impl Rows for MemRows {
         to: &[u8],
         reverse: bool,
         visit: &mut dyn FnMut(&[u8], &[u8]) -> bool,
-    ) -> Result<(), Infallible> {
+    ) -> Result<(), !> {
         if from >= to {
             return Ok(());
         }

@@ -83,7 +83,7 @@ impl Monitor {
 /// Keeps [`ClusterMember::disk_health`] up to date, until the task is aborted. Never waits for the disk.
 pub(crate) async fn run(node: &ClusterMember) {
     let mut monitor = Monitor::default();
-    for round in 1_u64.. {
+    for round in 1..=u64::MAX {
         node.host.tick(PERIOD).await;
         let view = node.view();
         let others = view.iter().flat_map(|view| view.nodes.keys().copied());

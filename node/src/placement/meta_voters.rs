@@ -76,7 +76,7 @@ fn next_voters(
     if let Some(gone) = others().filter(|id| !nodes.contains_key(id)).min_by_key(|id| is_ready(*id)) {
         // Wait for an unreachable successor rather than shrink: with two voters, losing one more disk loses the quorum.
         let spare = active.iter().any(|node| !voters.contains(&node.id));
-        let left = Some(without(gone)).filter(|_| voters.len() > seats || !spare);
+        let left = (voters.len() > seats || !spare).then(|| without(gone));
         return left.filter(|left| has_quorum(left, is_ready));
     }
     let voters_at_site = |id: u64| nodes.get(&id).map_or(0, |node| at(&node.site));

@@ -1,7 +1,6 @@
 //! Relays connections of nodes, routers and workers whose direct link to another node has failed (ADR 38).
 
 use std::{
-    convert::Infallible,
     sync::Arc,
     task::{Context, Poll},
     time::Duration,
@@ -69,10 +68,10 @@ impl NamedService for Relay {
 
 impl Service<http::Request<Body>> for Relay {
     type Response = http::Response<Body>;
-    type Error = Infallible;
-    type Future = BoxFuture<http::Response<Body>, Infallible>;
+    type Error = !;
+    type Future = BoxFuture<http::Response<Body>, !>;
 
-    fn poll_ready(&mut self, _cx: &mut Context<'_>) -> Poll<Result<(), Infallible>> {
+    fn poll_ready(&mut self, _cx: &mut Context<'_>) -> Poll<Result<(), !>> {
         Poll::Ready(Ok(()))
     }
 

@@ -199,7 +199,7 @@ impl ShardHandle {
         let is_bulk_work = item.actor == PersonId::SYSTEM
             || item.rule == RuleId::OperatorsImport.number()
             || matches!(item.action, Action::Erase { .. } | Action::JudgeFile { .. });
-        let limited_user = Some(item.actor).filter(|_| !is_bulk_work);
+        let limited_user = (!is_bulk_work).then_some(item.actor);
         while let Some(page) = self.progress().needed_page(item.request).filter(|_| Instant::now() < until) {
             self.recall_for(limited_user, page).await?;
             match self.proposals.propose(item.clone(), self.timeout()).await? {

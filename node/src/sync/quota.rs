@@ -23,7 +23,7 @@ impl Quota {
     /// Reserves `size` units, or returns `None` if too few are left.
     pub(crate) fn take(&self, size: usize) -> Option<Share> {
         // The counter guards no other memory, so relaxed ordering suffices.
-        let taken = self.0.fetch_update(Ordering::Relaxed, Ordering::Relaxed, |left| left.checked_sub(size));
+        let taken = self.0.try_update(Ordering::Relaxed, Ordering::Relaxed, |left| left.checked_sub(size));
         taken.is_ok().then(|| Share { quota: self.clone(), size })
     }
 

@@ -276,7 +276,7 @@ pub(crate) async fn count(
         if stop_for(what).is_some_and(|stop| stop.is_released(now_us)) || (what == Fingerprint::ANYTHING && !slowed) {
             continue;
         }
-        let rooms: Vec<RoomId> = carried.rooms.chunks_exact(16).filter_map(|id| RoomId::from_slice(id).ok()).collect();
+        let rooms: Vec<RoomId> = carried.rooms.as_chunks().0.iter().copied().map(RoomId::from_bytes).collect();
         let limit = room_limit(what, reach, nodes);
         let counted = throttle.counts.lock().add(sender, what, &rooms, room, limit, throttle.now_s());
         match counted {

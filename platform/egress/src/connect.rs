@@ -1,6 +1,5 @@
 //! Opens connections to checked addresses, or through a proxy.
 
-use std::convert::Infallible;
 use std::net::{IpAddr, SocketAddr};
 use std::path::Path;
 use std::sync::Arc;
@@ -122,7 +121,7 @@ async fn connect_directly(origin: &Origin, access: &Access) -> Result<TcpStream,
         return Err(Error::Forbidden(address.ip()));
     }
     // The connector races IPv6 against IPv4. It never sees the host name, so it cannot resolve it a second time.
-    let resolver = service_fn(move |_: Name| std::future::ready(Ok::<_, Infallible>(allowed.clone().into_iter())));
+    let resolver = service_fn(move |_: Name| std::future::ready(Ok::<_, !>(allowed.clone().into_iter())));
     let mut connector = HttpConnector::new_with_resolver(resolver);
     connector.set_nodelay(true);
     let placeholder: Uri = format!("http://checked.invalid:{}", origin.port).parse().map_err(|_| Error::Url)?;

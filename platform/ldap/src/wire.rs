@@ -1,7 +1,6 @@
 //! Owns the socket to a server. ldap3 gets one end of a socket pair instead, and receives only messages that are
 //! [within the size and depth limits](crate::ber). TLS is therefore handled here too.
 
-use std::convert::Infallible;
 use std::io::{self, ErrorKind};
 use std::sync::Arc;
 
@@ -80,7 +79,7 @@ async fn attach(server: impl AsyncRead + AsyncWrite + Send + 'static) -> Result<
         let relaying = async {
             relayed = relay(server, ours).await;
             // Keep waiting, so that ldap3 reads the messages already relayed before it sees the closed socket.
-            std::future::pending::<Infallible>().await
+            std::future::pending::<!>().await
         };
         let driven = tokio::select! {
             driven = connection.drive() => driven,

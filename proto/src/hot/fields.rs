@@ -74,7 +74,7 @@ fn take_varint(from: &mut &[u8]) -> Option<u64> {
 pub(super) fn id_of_digits(digits: &[u8]) -> Option<[u8; 16]> {
     let digits = <&[u8; 32]>::try_from(digits).ok()?;
     let (mut id, mut bad) = ([0; 16], 0);
-    for (byte, pair) in id.iter_mut().zip(digits.chunks_exact(2)) {
+    for (byte, pair) in id.iter_mut().zip(digits.as_chunks::<2>().0) {
         let (high, low) = (HEX_VALUES[usize::from(pair[0])], HEX_VALUES[usize::from(pair[1])]);
         bad |= high | low;
         *byte = high << 4 | (low & 15);
@@ -108,7 +108,7 @@ impl FieldBuffer {
     #[inline]
     pub(super) fn digits(&mut self, number: u32, id: &[u8; 16]) {
         let mut digits = [0; 32];
-        for (pair, byte) in digits.chunks_exact_mut(2).zip(id) {
+        for (pair, byte) in digits.as_chunks_mut::<2>().0.iter_mut().zip(id) {
             (pair[0], pair[1]) = (DIGITS[usize::from(byte >> 4)], DIGITS[usize::from(byte & 15)]);
         }
         self.head(number, digits.len());

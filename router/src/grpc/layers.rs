@@ -1,6 +1,5 @@
 //! The middleware that a gRPC request passes before it is dispatched.
 
-use std::convert::Infallible;
 use std::pin::Pin;
 use std::sync::Arc;
 use std::task::{Context, Poll};
@@ -46,13 +45,9 @@ pub(super) async fn set_client_address(
 pub(crate) fn stack<S, B>(
     edge: Arc<Edge>,
     calls: S,
-) -> impl Service<Request<B>, Response = Response<Body>, Error = Infallible, Future: Send + 'static>
-+ Clone
-+ Send
-+ Sync
-+ 'static
+) -> impl Service<Request<B>, Response = Response<Body>, Error = !, Future: Send + 'static> + Clone + Send + Sync + 'static
 where
-    S: Service<Request<B>, Response = Response<Body>, Error = Infallible> + Clone + Send + Sync + 'static,
+    S: Service<Request<B>, Response = Response<Body>, Error = !> + Clone + Send + Sync + 'static,
     S::Future: Send + 'static,
     B: Send + 'static,
 {
@@ -76,10 +71,10 @@ where
     S::Future: Send + 'static,
 {
     type Response = Response<Body>;
-    type Error = Infallible;
+    type Error = !;
     type Future = ResponseFuture;
 
-    fn poll_ready(&mut self, cx: &mut Context<'_>) -> Poll<Result<(), Infallible>> {
+    fn poll_ready(&mut self, cx: &mut Context<'_>) -> Poll<Result<(), !>> {
         // Ignore a readiness error, because `call` reports it again.
         self.0.poll_ready(cx).map(|_| Ok(()))
     }
@@ -122,19 +117,19 @@ struct Admitted<S> {
     edge: Arc<Edge>,
 }
 
-type ResponseFuture = Pin<Box<dyn Future<Output = Result<Response<Body>, Infallible>> + Send>>;
+type ResponseFuture = Pin<Box<dyn Future<Output = Result<Response<Body>, !>> + Send>>;
 
 impl<S, B> Service<Request<B>> for Admitted<S>
 where
-    S: Service<Request<B>, Response = Response<Body>, Error = Infallible> + Clone + Send + 'static,
+    S: Service<Request<B>, Response = Response<Body>, Error = !> + Clone + Send + 'static,
     S::Future: Send + 'static,
     B: Send + 'static,
 {
     type Response = Response<Body>;
-    type Error = Infallible;
+    type Error = !;
     type Future = ResponseFuture;
 
-    fn poll_ready(&mut self, cx: &mut Context<'_>) -> Poll<Result<(), Infallible>> {
+    fn poll_ready(&mut self, cx: &mut Context<'_>) -> Poll<Result<(), !>> {
         self.inner.poll_ready(cx)
     }
 

@@ -9,7 +9,6 @@ mod session;
 mod tests;
 mod trunk;
 
-use std::convert::Infallible;
 use std::future::ready;
 use std::pin::Pin;
 use std::sync::Arc;
@@ -106,7 +105,7 @@ struct Calls {
     edge: Arc<Edge>,
 }
 
-type ResponseFuture = Pin<Box<dyn Future<Output = Result<http::Response<Body>, Infallible>> + Send>>;
+type ResponseFuture = Pin<Box<dyn Future<Output = Result<http::Response<Body>, !>> + Send>>;
 
 impl<B> Service<http::Request<B>> for Calls
 where
@@ -115,10 +114,10 @@ where
     B::Error: Into<tonic::codegen::StdError> + Send,
 {
     type Response = http::Response<Body>;
-    type Error = Infallible;
+    type Error = !;
     type Future = ResponseFuture;
 
-    fn poll_ready(&mut self, _cx: &mut Context<'_>) -> Poll<Result<(), Infallible>> {
+    fn poll_ready(&mut self, _cx: &mut Context<'_>) -> Poll<Result<(), !>> {
         Poll::Ready(Ok(()))
     }
 

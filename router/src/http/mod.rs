@@ -15,7 +15,6 @@ mod slack_channels;
 mod slack_errors;
 mod stall;
 
-use std::convert::Infallible;
 use std::sync::{Arc, OnceLock};
 
 use axum::Router;
@@ -79,7 +78,7 @@ async fn serve_one(edge: Arc<Edge>, io: PeerIo, routes: Router, mut drain: Drain
                 request_state.end();
                 admittance.keep_open();
             }
-            Ok::<_, Infallible>(response)
+            Ok::<_, !>(response)
         }
     });
     let mut connection = http1::Builder::new()

@@ -1,7 +1,6 @@
 //! A response body that holds its call's slots until the client has read it, so that a slow reader uses up only its own
 //! share.
 
-use std::convert::Infallible;
 use std::pin::Pin;
 use std::task::{Context, Poll};
 
@@ -27,9 +26,9 @@ impl PermitBody {
 
 impl Body for PermitBody {
     type Data = Bytes;
-    type Error = Infallible;
+    type Error = !;
 
-    fn poll_frame(mut self: Pin<&mut Self>, _cx: &mut Context<'_>) -> Poll<Option<Result<Frame<Bytes>, Infallible>>> {
+    fn poll_frame(mut self: Pin<&mut Self>, _cx: &mut Context<'_>) -> Poll<Option<Result<Frame<Bytes>, !>>> {
         let part = self.rest.len().min(CHUNK_BYTES);
         Poll::Ready((part > 0).then(|| Ok(Frame::data(self.rest.split_to(part)))))
     }

@@ -19,8 +19,8 @@ impl<'a> Checksums<'a> {
     pub(super) fn new(bytes: &'a [u8]) -> Self {
         let mut prefixes = Vec::with_capacity(bytes.len() / STRIDE + 1);
         prefixes.push(0);
-        let strides = bytes.chunks_exact(STRIDE);
-        prefixes.extend(strides.scan(0, |crc, stride| {
+        let (strides, _) = bytes.as_chunks::<STRIDE>();
+        prefixes.extend(strides.iter().scan(0, |crc, stride| {
             *crc = crc32c::crc32c_append(*crc, stride);
             Some(*crc)
         }));

@@ -236,7 +236,7 @@ impl Segments {
         for (at, number) in retired.iter().enumerate() {
             if let Err(error) = self.recycle_one(*number) {
                 // The failed segment goes last, so that it cannot block the others.
-                let again = Some(number).filter(|_| error.kind() != io::ErrorKind::NotFound);
+                let again = (error.kind() != io::ErrorKind::NotFound).then_some(number);
                 self.state().failed.extend(retired[at + 1..].iter().chain(again));
                 return Err(error);
             }

@@ -1,6 +1,5 @@
 //! Handles SIGINT and SIGTERM. The first signal ends the faults early, and a second aborts the run.
 
-use std::convert::Infallible;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU32, Ordering};
 use std::time::Duration;
@@ -25,7 +24,7 @@ impl Signals {
             (signal(SignalKind::interrupt())?, signal(SignalKind::terminate())?)
         };
         let count = signals.clone();
-        std::thread::spawn(move || -> Infallible {
+        std::thread::spawn(move || -> ! {
             runtime.block_on(async {
                 loop {
                     tokio::select! {

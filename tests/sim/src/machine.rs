@@ -353,7 +353,7 @@ impl Machine {
 
 /// Does the work of the store's background threads, until the process exits.
 async fn pump(machine: Machine, store: Store) {
-    for round in 1u64.. {
+    for round in 1..=u64::MAX {
         let slow = machine.state().slow;
         tokio::time::sleep(if slow { PUMP * SLOWNESS } else { PUMP }).await;
         store.pump();

@@ -1,7 +1,6 @@
 //! Sends invitations and password reset links. A link goes only to the user's own address, and no one else sees it.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::convert::Infallible;
 use std::time::Duration;
 
 use data_encoding::BASE64URL_NOPAD;
@@ -57,7 +56,7 @@ struct Outgoing {
 
 impl Digest {
     /// Sends links as they are requested. An address that the server rejects does not delay the others. Never returns.
-    pub(crate) async fn links(&self) -> Infallible {
+    pub(crate) async fn links(&self) -> ! {
         let (mut requests, mut waiting, mut deferred) = (self.links.lock().await, BTreeSet::new(), Vec::new());
         // The queue can overflow, and is lost in a restart, so the requests in `meta` are listed as well.
         let (mut next_listing, mut tried) = (Instant::now(), BTreeMap::new());

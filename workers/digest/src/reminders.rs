@@ -4,7 +4,6 @@
 //! worker therefore stores no state.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::convert::Infallible;
 use std::time::Duration;
 
 use hansard_domain::limits::MAX_PAGE;
@@ -24,7 +23,7 @@ const STALE_US: i64 = 24 * 3_600 * 1_000_000;
 
 impl Digest {
     /// Sends reminders as they become due. Never returns.
-    pub(crate) async fn reminders(&self) -> Infallible {
+    pub(crate) async fn reminders(&self) -> ! {
         let mut listed = BTreeSet::new();
         loop {
             if let Err(error) = self.remind(&mut listed).await {

@@ -1,7 +1,6 @@
 //! The main loop, which periodically finds the users who are away and sends their digests.
 
 use std::collections::{BTreeSet, HashMap};
-use std::convert::Infallible;
 use std::sync::Arc;
 
 use hansard_domain::meta::identity::DigestSettings;
@@ -108,7 +107,7 @@ impl Digest {
     ///
     /// # Errors
     /// Fails on errors that a retry cannot fix, such as a refused certificate or another process with the same name.
-    pub async fn run(&self) -> Result<Infallible, DigestError> {
+    pub async fn run(&self) -> Result<!, DigestError> {
         // Of a shard that is confined to other sites, the headers are enough to tell who is active.
         let feed = self.record.without_content();
         tokio::select! {
@@ -123,7 +122,7 @@ impl Digest {
         }
     }
 
-    async fn rounds(&self) -> Infallible {
+    async fn rounds(&self) -> ! {
         let mut plans = HashMap::new();
         loop {
             if let Err(error) = self.round(&mut plans).await {

@@ -1,6 +1,5 @@
 //! Finds the browsers of the users who are due a push, and passes the deliveries to their push services.
 
-use std::convert::Infallible;
 use std::time::Duration;
 
 use futures_util::stream::{self, StreamExt, TryStreamExt};
@@ -21,7 +20,7 @@ const TICK: Duration = Duration::from_millis(200);
 
 impl Push {
     /// Runs all deliveries concurrently. Each push service applies its own limits.
-    pub(crate) async fn dispatch(&self) -> Result<Infallible, RecordError> {
+    pub(crate) async fn dispatch(&self) -> Result<!, RecordError> {
         let rounds = stream::repeat(()).then(|()| self.next_deliveries()).boxed();
         let deliveries = rounds.map_ok(|round| stream::iter(round).map(Ok::<_, RecordError>)).try_flatten().boxed();
         let deliver = |delivery| async move {

@@ -28,7 +28,6 @@ mod vapid;
 mod vendor;
 mod watch;
 
-use std::convert::Infallible;
 use std::sync::Arc;
 
 use hansard_domain::meta::identity::push::PushSender;
@@ -87,7 +86,7 @@ impl Push {
     ///
     /// # Errors
     /// Fails on errors that a retry cannot fix, such as a refused certificate.
-    pub async fn run(&self) -> Result<Infallible, RecordError> {
+    pub async fn run(&self) -> Result<!, RecordError> {
         self.publish().await?;
         tokio::select! {
             failed = self.watch() => failed,

@@ -2,7 +2,6 @@
 //! neither the messages that arrived while it was stopped nor the pushes that it was retrying.
 
 use std::collections::{BTreeMap, VecDeque};
-use std::convert::Infallible;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 
@@ -66,7 +65,7 @@ impl Push {
     }
 
     /// Advances a shard's cursor. The pushes for all entries before `examined` are in the schedule, or have been sent.
-    pub(crate) async fn save_progress(&self, shard: ShardId, examined: &AtomicU64) -> Infallible {
+    pub(crate) async fn save_progress(&self, shard: ShardId, examined: &AtomicU64) -> ! {
         let (name, mut saved) = (self.part.worker_name(&self.name), None);
         let mut sent = examined.load(Ordering::Relaxed);
         // No push is kept for longer than `MAX_AGE`, which bounds this list.

@@ -2,7 +2,6 @@
 //! that become due.
 
 use std::collections::{BTreeMap, HashSet, VecDeque};
-use std::convert::Infallible;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 
@@ -39,7 +38,7 @@ impl Push {
         Ok(())
     }
 
-    pub(crate) async fn watch(&self) -> Result<Infallible, RecordError> {
+    pub(crate) async fn watch(&self) -> Result<!, RecordError> {
         let start = self.start().await;
         let initial: HashSet<ShardId> = retry(|| self.record.shards()).await?.into_iter().collect();
         let added = stream::try_unfold(initial.clone(), |mut watched| async move {

@@ -1,6 +1,5 @@
 //! Deletes the cursors that a worker's parts leave behind when their number changes.
 
-use std::convert::Infallible;
 use std::time::Duration;
 
 use hansard_domain::part::Part;
@@ -17,9 +16,9 @@ impl Record {
     /// not reported as stalled. Only the first part does this. Never returns.
     ///
     /// Use this only for a worker that loses no work with its cursors.
-    pub async fn forget_former_parts(&self, name: &str, part: Part) -> Infallible {
+    pub async fn forget_former_parts(&self, name: &str, part: Part) -> ! {
         if part.index() != 0 {
-            return std::future::pending().await;
+            std::future::pending::<!>().await;
         }
         loop {
             if let Err(error) = self.end_former_cursors(name, part).await {

@@ -1,7 +1,6 @@
 //! Metrics about the files that wait for a scan, and about the scanner.
 
 use std::collections::BTreeSet;
-use std::convert::Infallible;
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
@@ -99,7 +98,7 @@ impl Counters {
     }
 
     /// Updates the gauges periodically. Never returns.
-    pub(crate) async fn update_gauges(&self, clock: &dyn Clock) -> Infallible {
+    pub(crate) async fn update_gauges(&self, clock: &dyn Clock) -> ! {
         loop {
             let now_us = clock.now_us();
             let age_s = |since_us: Option<i64>| since_us.map_or(0, |since_us| (now_us - since_us).max(0) / 1_000_000);

@@ -17,7 +17,6 @@ mod new_messages;
 mod rescan;
 mod scanner_health;
 
-use std::convert::Infallible;
 use std::sync::Arc;
 
 use hansard_antivirus::Scanner;
@@ -66,7 +65,7 @@ impl Scan {
     ///
     /// # Errors
     /// Fails on errors that a retry cannot fix, such as a refused certificate.
-    pub async fn run(&self) -> Result<Infallible, RecordError> {
+    pub async fn run(&self) -> Result<!, RecordError> {
         tokio::select! {
             never = self.file_scanner.health.monitor() => match never {},
             failed = new_messages::follow(&self.file_scanner, self.part) => failed,

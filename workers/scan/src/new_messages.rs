@@ -1,7 +1,6 @@
 //! Follows the audit log, and scans the files of each new message.
 
 use std::collections::{BTreeSet, HashSet};
-use std::convert::Infallible;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -20,7 +19,7 @@ const SAVE_INTERVAL: Duration = Duration::from_secs(2);
 const MAX_PENDING_MESSAGES: usize = 1_000;
 
 /// Follows the room shards of `part`, including those that are added later.
-pub(crate) async fn follow(file_scanner: &Arc<FileScanner>, part: Part) -> Result<Infallible, RecordError> {
+pub(crate) async fn follow(file_scanner: &Arc<FileScanner>, part: Part) -> Result<!, RecordError> {
     let (mut known, mut shards) = (HashSet::new(), JoinSet::new());
     loop {
         match file_scanner.record.room_shard_list().await {
@@ -46,7 +45,7 @@ pub(crate) async fn follow(file_scanner: &Arc<FileScanner>, part: Part) -> Resul
 
 /// Follows one shard. The cursor stays at the first message that has a file without a verdict, so the next process
 /// resumes there.
-async fn follow_shard(file_scanner: Arc<FileScanner>, shard: ShardId) -> Result<Infallible, RecordError> {
+async fn follow_shard(file_scanner: Arc<FileScanner>, shard: ShardId) -> Result<!, RecordError> {
     let mut next = file_scanner.record.cursor(&file_scanner.name, shard).await?.unwrap_or(0);
     let mut follow = file_scanner.record.follow(shard, next).select(vec![Selector::Attachments], 0);
     let (mut waiting, mut scans) = (BTreeSet::new(), JoinSet::new());

@@ -1,7 +1,6 @@
 //! Scans the last week's files again when the scanner has new signatures, since those may recognise a virus that was
 //! unknown at the first scan. A new process begins with a rescan, as it cannot know what changed before it started.
 
-use std::convert::Infallible;
 use std::time::Duration;
 
 use hansard_domain::part::Part;
@@ -19,11 +18,7 @@ const WEEK_US: i64 = 7 * 24 * 3_600 * 1_000_000;
 const RETRY_DELAY: Duration = Duration::from_secs(10);
 
 /// Runs one rescan for each new signature version. It scans one file at a time, to leave capacity for new files.
-pub(crate) async fn rounds(
-    file_scanner: &FileScanner,
-    part: Part,
-    clock: &dyn Clock,
-) -> Result<Infallible, RecordError> {
+pub(crate) async fn rounds(file_scanner: &FileScanner, part: Part, clock: &dyn Clock) -> Result<!, RecordError> {
     let mut done: Option<String> = None;
     loop {
         let state = file_scanner.health.wait_for_other_version(done.as_deref()).await;

@@ -1,6 +1,5 @@
 //! Tracks whether the scanner is reachable and passes its self-test, and which signatures it uses.
 
-use std::convert::Infallible;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -68,7 +67,7 @@ impl ScannerHealth {
     }
 
     /// Polls the scanner, and repeats the self-test when needed. Never returns.
-    pub(crate) async fn monitor(&self) -> Infallible {
+    pub(crate) async fn monitor(&self) -> ! {
         let (mut tested_at, mut last_error): (Option<Instant>, _) = (None, String::new());
         loop {
             let pause = match self.poll(&mut tested_at).await {

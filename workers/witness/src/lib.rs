@@ -6,7 +6,6 @@ mod room;
 mod stalls;
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::convert::Infallible;
 use std::time::{Duration, Instant};
 
 use anyhow::Result;
@@ -38,7 +37,7 @@ pub async fn run_once(record: Record, destination: Destination) -> Result<BTreeM
 }
 
 /// Witnesses new checkpoints after each `interval`, until an error occurs.
-pub async fn run(record: Record, destination: Destination, interval: Duration) -> Result<Infallible> {
+pub async fn run(record: Record, destination: Destination, interval: Duration) -> Result<!> {
     let (mut stalls, mut witness) = (StallDetector::new(record.retry_timeout()), Witness::new(record, destination));
     loop {
         witness.round(&mut stalls).await?;

@@ -98,7 +98,7 @@ mod tests {
             one(4, Role::Member, 3, there),
         ];
         let leaves = |policy: &Policy, people: Vec<RoomMember>| {
-            let Ok(found) = members_to_evict(policy, people, |_| Ok::<_, std::convert::Infallible>(false));
+            let Ok(found) = members_to_evict(policy, people, |_| Ok::<_, !>(false));
             found
         };
         assert_eq!(leaves(&policy, people.clone()), [PersonId::from_bytes([1; 16])], "the owner stays");
@@ -128,7 +128,7 @@ mod tests {
             one(engineer, 3, zone(Zone::Inside)),
             one(friend, 4, zone(Zone::Inside)),
         ];
-        let approved = |pair: [PersonId; 2]| Ok::<_, std::convert::Infallible>(pair.contains(&friend));
+        let approved = |pair: [PersonId; 2]| Ok::<_, !>(pair.contains(&friend));
         assert_eq!(
             members_to_evict(&policy, people.clone(), approved),
             Ok(vec![]),
@@ -148,7 +148,7 @@ mod tests {
         };
         let people = vec![guest(1, "Acme"), guest(2, "Globex"), guest(3, "ACME")];
         let policy = Policy::default().with_contacts_in_rooms();
-        let leaving = members_to_evict(&policy, people, |_| Ok::<_, std::convert::Infallible>(true));
+        let leaving = members_to_evict(&policy, people, |_| Ok::<_, !>(true));
         assert_eq!(leaving, Ok(vec![PersonId::from_bytes([2; 16])]));
     }
 }

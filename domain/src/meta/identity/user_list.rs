@@ -142,7 +142,7 @@ mod tests {
         world
     }
 
-    fn ids(Ok(page): Result<Roster, std::convert::Infallible>) -> (Vec<PersonId>, bool, bool) {
+    fn ids(Ok(page): Result<Roster, !>) -> (Vec<PersonId>, bool, bool) {
         (page.people.iter().map(|found| found.person).collect(), page.more, page.incomplete)
     }
 

@@ -14,7 +14,6 @@ mod rooms;
 pub(crate) use cluster::status_view::known_status;
 
 use std::{
-    convert::Infallible,
     future::ready,
     pin::Pin,
     sync::Arc,
@@ -59,10 +58,10 @@ impl NamedService for Edge {
 
 impl Service<http::Request<Body>> for Edge {
     type Response = http::Response<Body>;
-    type Error = Infallible;
-    type Future = BoxFuture<http::Response<Body>, Infallible>;
+    type Error = !;
+    type Future = BoxFuture<http::Response<Body>, !>;
 
-    fn poll_ready(&mut self, _cx: &mut Context<'_>) -> Poll<Result<(), Infallible>> {
+    fn poll_ready(&mut self, _cx: &mut Context<'_>) -> Poll<Result<(), !>> {
         Poll::Ready(Ok(()))
     }
 

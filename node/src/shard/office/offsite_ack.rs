@@ -42,7 +42,7 @@ impl ProvisionalIndex {
     pub(super) fn clear_through(&self, replicated: u64) {
         let cleared = |index| (1..=replicated).contains(&index).then_some(0);
         // An error means that there was nothing to clear.
-        let _ = self.0.fetch_update(Ordering::SeqCst, Ordering::SeqCst, cleared);
+        let _ = self.0.try_update(Ordering::SeqCst, Ordering::SeqCst, cleared);
     }
 }
 

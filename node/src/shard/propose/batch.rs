@@ -32,7 +32,7 @@ impl Seams {
     fn salts(&self, commands: usize) -> Vec<Salt> {
         let mut random = vec![0; commands * 32];
         self.entropy.fill(&mut random);
-        random.chunks_exact(32).map(|salt| Salt(salt.try_into().expect("chunks of 32"))).collect()
+        random.as_chunks().0.iter().copied().map(Salt).collect()
     }
 }
 

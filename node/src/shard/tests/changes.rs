@@ -15,8 +15,8 @@ fn eager_snapshots() -> Tuning {
 
 async fn move_a_replica(kind: Kind) {
     let mut cluster = Cluster::idle(4, kind, eager_snapshots()).await;
-    for index in 0..3 {
-        cluster.nodes[index].host().start(SHARD).await.expect("starts");
+    for node in &cluster.nodes[..3] {
+        node.host().start(SHARD).await.expect("starts");
     }
     cluster.nodes[0].shard().initialize(cluster.infos(&[0, 1, 2])).await.expect("bootstraps");
     cluster.nodes[0].shard().initialize(cluster.infos(&[0, 1, 2])).await.expect("a repeated bootstrap does nothing");
@@ -93,8 +93,8 @@ async fn membership_change_is_aborted_if_outdated_after_catch_up() {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn waiting_for_an_unreachable_new_replica_can_be_aborted() {
     let mut cluster = Cluster::idle(4, Kind::Simulated, tuning()).await;
-    for index in 0..3 {
-        cluster.nodes[index].host().start(SHARD).await.expect("starts");
+    for node in &cluster.nodes[..3] {
+        node.host().start(SHARD).await.expect("starts");
     }
     cluster.nodes[0].shard().initialize(cluster.infos(&[0, 1, 2])).await.expect("bootstraps");
     assert_eq!(seq(cluster.submit(&create(ROOM, ANN, 1)).await), 1);

@@ -88,7 +88,7 @@ async fn serve<T>(
 ) -> T {
     let node = async {
         let mut running = Vec::new();
-        for tick in 1_u64.. {
+        for tick in 1..=u64::MAX {
             let now = Instant::now();
             running.extend(arrived(writer).into_iter().map(|call| (now + latency(&call), call)));
             let due: Vec<_> = running.extract_if(.., |(at, _)| *at <= now).map(|(_, call)| call).collect();

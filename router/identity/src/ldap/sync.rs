@@ -114,7 +114,7 @@ impl Ldap {
         }
     }
 
-    async fn sync_forever(&self, identity: &Identity) -> std::convert::Infallible {
+    async fn sync_forever(&self, identity: &Identity) -> ! {
         let mut known = SyncState::default();
         loop {
             let pause = match self.sync_once(identity, &mut known).await {

@@ -141,7 +141,7 @@ impl FakeNode {
         }
         let proposes = matches!(call.call, Some(node_call::Call::Propose(_)));
         let spend = |left: &AtomicU64| {
-            proposes && left.fetch_update(Ordering::SeqCst, Ordering::SeqCst, |left| left.checked_sub(1)).is_ok()
+            proposes && left.try_update(Ordering::SeqCst, Ordering::SeqCst, |left| left.checked_sub(1)).is_ok()
         };
         if spend(&self.not_leader) {
             let status = status::with_metadata(Code::Unavailable, "NOT_LEADER", "x", [("leader", "1".to_owned())]);
@@ -249,7 +249,7 @@ impl EdgeService for Served {
             let Ok(Some(LinkRequest { hello: Some(_), .. })) = requests.message().await else { return };
             let info = NodeInfo { id: node.id, name: "n".into(), site: "s".into(), address: address.clone() };
             let is_unjoined =
-                node.unjoined.fetch_update(Ordering::SeqCst, Ordering::SeqCst, |left| left.checked_sub(1)).is_ok();
+                node.unjoined.try_update(Ordering::SeqCst, Ordering::SeqCst, |left| left.checked_sub(1)).is_ok();
             let cluster = if is_unjoined { vec![] } else { vec![9; 16] }.into();
             let welcome = LinkWelcome { node: Some(info), cluster, protocol: 1, ..LinkWelcome::default() };
             let welcome = LinkResponse { welcome: Some(welcome), ..LinkResponse::default() };

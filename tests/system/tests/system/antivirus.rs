@@ -73,7 +73,7 @@ fn relay(mut stream: TcpStream, to: &str, version: &AtomicU32, breaks: &AtomicU3
         }
     }
     let broken = received == first.len()
-        && breaks.fetch_update(Ordering::Relaxed, Ordering::Relaxed, |left| left.checked_sub(1)).is_ok();
+        && breaks.try_update(Ordering::Relaxed, Ordering::Relaxed, |left| left.checked_sub(1)).is_ok();
     if broken {
         let _ = server.shutdown(Shutdown::Both);
         return stream.shutdown(Shutdown::Both).ok();

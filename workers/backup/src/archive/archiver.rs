@@ -1,7 +1,6 @@
 //! Runs a pass over the shards at an interval. Several workers may do so at once, and any step may be repeated.
 
 use std::collections::BTreeMap;
-use std::convert::Infallible;
 use std::time::{Duration, SystemTime};
 
 use anyhow::{Result, ensure};
@@ -93,7 +92,7 @@ impl Archiver {
     }
 
     /// Runs a pass at an interval. Failures are logged, and the next pass retries.
-    pub async fn run(mut self, record: Record) -> Infallible {
+    pub async fn run(mut self, record: Record) -> ! {
         match self.mode {
             // Workers log only warnings by default.
             Mode::After(age) => tracing::warn!(age_s = age.as_secs(), "{REQUEST_ID_NOTICE}"),

@@ -31,7 +31,6 @@ use crate::{
 const USER: &str = "000000000000000000000000000000aa";
 const ROOM: &str = "000000000000000000000000000000bb";
 
-#[expect(clippy::result_large_err, reason = "the library's callback has this type")]
 fn accept_subprotocol(request: &Request, mut response: Response) -> Result<Response, ErrorResponse> {
     let name = "sec-websocket-protocol";
     response.headers_mut().insert(name, request.headers()[name].clone());

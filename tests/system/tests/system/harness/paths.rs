@@ -8,10 +8,11 @@ pub fn repository_root() -> &'static Path {
     Path::new(env!("CARGO_MANIFEST_DIR")).ancestors().nth(2).unwrap()
 }
 
-/// Returns the absolute path of the `hansard` binary, which cargo puts above the `deps` folder of the test programs.
+/// Returns the absolute path of the `hansard` binary, which cargo puts beside the `build` folder of the test programs.
 pub fn binary() -> &'static str {
     static BINARY: LazyLock<String> = LazyLock::new(|| {
-        let path = std::env::current_exe().unwrap().parent().unwrap().with_file_name("hansard");
+        let test = std::env::current_exe().unwrap();
+        let path = test.ancestors().find(|folder| folder.ends_with("build")).unwrap().with_file_name("hansard");
         assert!(path.is_file(), "{} is missing: run `cargo build --bin hansard` with this profile", path.display());
         path.to_str().unwrap().to_owned()
     });
