@@ -44,6 +44,9 @@ export default defineConfig({
     rolldownOptions: {
       output: {
         chunkFileNames: nameOf,
+        // PDF.js loads its decoders by their original names.
+        assetFileNames: ({ names: [name] }) =>
+          name?.includes('_nowasm_') ? 'assets/pdf-[hash]/[name][extname]' : 'assets/[name]-[hash][extname]',
         codeSplitting: { groups },
       },
     },

@@ -5,6 +5,8 @@ import type { Plugin } from 'vite';
 
 /** Packages whose data was copied into our source files. */
 const COPIED = ['emojibase-data'];
+/** Packages that contain another project's code, with the file of its licence. */
+const NESTED: Record<string, string> = { 'pdfjs-dist': 'wasm/LICENSE_JBIG2' };
 
 export function licences(): Plugin {
   return {
@@ -23,7 +25,8 @@ export function licences(): Plugin {
 function licenceOf(name: string): string {
   const folder = join('node_modules', name);
   const { version, license } = JSON.parse(readFileSync(join(folder, 'package.json'), 'utf8')) as Record<string, string>;
-  const file = readdirSync(folder).find(file => /^licen[cs]e/i.test(file));
-  const text = file ? readFileSync(join(folder, file), 'utf8').trim() : `Licence: ${license}`;
+  const files = [readdirSync(folder).find(file => /^licen[cs]e/i.test(file)), NESTED[name]];
+  const texts = files.filter(file => file !== undefined).map(file => readFileSync(join(folder, file), 'utf8').trim());
+  const text = texts.join('\n\n') || `Licence: ${license}`;
   return `${name} ${version}\n${'='.repeat(70)}\n${text}\n`;
 }

@@ -1,5 +1,5 @@
-const CACHE = 'hansard-' + "05368c1e0052";
-const FILES = ["/","/icon.svg","/assets/common-BhDGdM3l.js","/assets/common-DAyVWdch.js","/assets/files--IR7o_dt.js","/assets/index-DqqXFFFM.js","/assets/opening-D7OT7oJt.css","/assets/worker-C_McBOnG.js"];
+const CACHE = 'hansard-' + "b1fe9977f8ee";
+const FILES = ["/","/icon.svg","/assets/common-B2bbSVYW.js","/assets/common-cUW12Dj_.js","/assets/files-WFENturp.js","/assets/index-DL6Ywota.js","/assets/opening-D7OT7oJt.css","/assets/worker-AAqzgrMy.js"];
 const WORDS = {"de":["/assets/words-de-DEAG4Hha.js"],"en":["/assets/words-en-DU397rC8.js"]};
 const PRECACHED = [...FILES, ...(WORDS[location.search.slice(1)] ?? Object.values(WORDS).flat())];
 const TIMEOUT_MS = 4000;

@@ -102,7 +102,7 @@ export async function listen(t: TestContext): Promise<Router> {
   });
   return {
     url: `http://127.0.0.1:${(server.address() as AddressInfo).port}`,
-    accept: async () => (await peers.next()).value[0],
+    accept: async () => (await peers.next()).value?.[0],
   };
 }
 

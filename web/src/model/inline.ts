@@ -43,7 +43,7 @@ export function inlinesOf(text: string, depth = 0): Inline[] {
     found.push(inline);
     plainStart = to;
   };
-  for (let from = 0; ; ) {
+  for (let from = 0; ;) {
     // Recursive calls share this regular expression, so its position must be set again.
     SPECIAL.lastIndex = from;
     const next = SPECIAL.exec(text);
@@ -184,7 +184,7 @@ function bareLink(text: string, at: number): Parsed | undefined {
     if (to > at && /[A-Za-z0-9]/.test(text[to - 1] as string) && isUnspaced(characterAt(text, to))) break;
   }
   let shown = text.slice(at, to);
-  for (let last = ''; last !== shown; ) {
+  for (let last = ''; last !== shown;) {
     last = shown;
     shown = shown.replace(/[.,:;!?'’*_~|]+$/u, '');
     if (/[)\]}]$/.test(shown) && !isBalanced(shown)) shown = shown.slice(0, -1);
@@ -209,7 +209,7 @@ const DOMAIN = /@((?:[\p{L}\p{M}\p{N}-]+\.)+\p{L}[\p{L}\p{M}\p{N}-]*\p{L})/uy;
  */
 function emailLink(text: string, at: number, after: number): Parsed | undefined {
   let from = at;
-  for (let last = characterBefore(text, from); from > after && LOCAL_PART.test(last) && !isUnspaced(last); ) {
+  for (let last = characterBefore(text, from); from > after && LOCAL_PART.test(last) && !isUnspaced(last);) {
     from -= last.length;
     last = characterBefore(text, from);
   }

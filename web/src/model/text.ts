@@ -45,7 +45,7 @@ function parseBlocks(lines: string[], depth: number): Block[] {
     if (text) blocks.push({ kind: 'paragraph', inside: inlinesOf(text) });
     plain = [];
   };
-  for (let at = 0; at < lines.length; ) {
+  for (let at = 0; at < lines.length;) {
     const parsed =
       code(lines, at) ??
       (depth < MAX_DEPTH ? (quote(lines, at, depth) ?? list(lines, at, depth)) : undefined) ??

@@ -109,7 +109,7 @@ export class Provisional {
   private async poll(room: string): Promise<void> {
     if (this.polledRooms.has(room)) return;
     this.polledRooms.add(room);
-    for (let pause = FIRST_PAUSE_MS; this.inRoom(room).length; ) {
+    for (let pause = FIRST_PAUSE_MS; this.inRoom(room).length;) {
       await new Promise(resolve => setTimeout(resolve, pause));
       const isSettled = await this.settle(room).catch(() => false);
       pause = isSettled ? FIRST_PAUSE_MS : Math.min(2 * pause, MAX_PAUSE_MS);

@@ -5,8 +5,8 @@
 
 import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
+import { once } from 'node:events';
 import { existsSync, mkdtempSync, writeFileSync } from 'node:fs';
-import { createRequire } from 'node:module';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
@@ -18,12 +18,6 @@ const FIREFOX = process.env.FIREFOX ?? '/usr/bin/firefox-esr';
 const TIMEOUT_MS = 120_000;
 const [ENTER, UP] = ['\uE007', '\uE013'];
 const MESSAGE = '.message[data-seq]';
-
-/** Node 20 has no WebSocket client, so the tests use the one bundled with Playwright. */
-type Socket = { on(event: string, listener: (data: Buffer) => void): void; send(text: string): void };
-const { ws } = createRequire(`${process.cwd()}/package.json`)('playwright-core/lib/utilsBundle') as {
-  ws: new (address: string) => Socket;
-};
 
 interface Firefox {
   navigate(address: string): Promise<unknown>;
@@ -51,10 +45,10 @@ export async function openFirefox(address: string, preferences: object = {}): Pr
     if (port) break;
   }
   child.stderr.resume();
-  const socket = new ws(`${port}/session`);
-  await new Promise<unknown>(resolve => socket.on('open', resolve));
+  const socket = new WebSocket(`${port}/session`);
+  await once(socket, 'open');
   const pending = new Map<number, (response: { result?: never; message?: string }) => void>();
-  socket.on('message', data => {
+  socket.addEventListener('message', ({ data }) => {
     const reply = JSON.parse(String(data)) as { id?: number; result?: never; message?: string };
     pending.get(reply.id ?? 0)?.(reply);
   });

@@ -171,7 +171,7 @@ export function messageTexts(page: Page, prefix: string): Promise<string[]> {
     const scroller = document.querySelector('.scroller') as HTMLElement;
     const found = new Map<number, string>();
     const nextPaint = (): Promise<unknown> => new Promise(resolve => requestAnimationFrame(() => setTimeout(resolve)));
-    for (let unchanged = 0; unchanged < 3; ) {
+    for (let unchanged = 0; unchanged < 3;) {
       const before = found.size;
       for (const row of document.querySelectorAll<HTMLElement>('.message[data-seq]')) {
         const text = row.querySelector('.text')?.textContent ?? '';

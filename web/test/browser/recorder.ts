@@ -113,7 +113,7 @@ export class Recorder {
   /** Returns the frames since the last call, once nothing is pending and nothing has happened for `polls` polls. */
   async take(polls = 3): Promise<string[]> {
     const deadline = Date.now() + TIMEOUT_MS;
-    for (let unchanged = 0, last = Number.NaN; unchanged < polls; ) {
+    for (let unchanged = 0, last = Number.NaN; unchanged < polls;) {
       assert.ok(Date.now() < deadline, 'the page does not become idle');
       await wait(POLL_MS);
       const inPage = await this.page.evaluate(async () => {

@@ -7,20 +7,25 @@ export const JAPANESE_FONT =
   '<< /Type /Font /Subtype /Type0 /BaseFont /HeiseiMin-W3 /Encoding /90ms-RKSJ-H /DescendantFonts [<< /Type /Font ' +
   '/Subtype /CIDFontType0 /BaseFont /HeiseiMin-W3 /FontDescriptor << /FontName /HeiseiMin-W3 /Flags 6 >> ' +
   '/CIDSystemInfo << /Registry (Adobe) /Ordering (Japan1) /Supplement 2 >> >>] >>';
+/** A red picture in the fax format that scanners use. Each bit repeats the row above. */
+const SCAN =
+  '<< /Subtype /Image /Width 8 /Height 8 /BitsPerComponent 1 /ColorSpace [/Indexed /DeviceRGB 1 <000000FF0000>] ' +
+  '/Filter [/ASCIIHexDecode /CCITTFaxDecode] /DecodeParms [null << /K -1 /Columns 8 >>] /Length 3 >>\nstream\nFF>\nendstream';
 
-/** Returns a PDF with one line of text on each page, and a script that would run when it opens. */
+/** Returns a PDF with one line of text and a scan in the middle of each page, and a script that would run when it opens. */
 export function pdfOf(lines: string[], font = HELVETICA): Buffer {
   const pageOf = (line: string, at: number): string[] => {
-    const drawing = `0 0.4 0.3 rg 60 700 475 80 re f 0 g BT /F 24 Tf 60 640 Td (${line}) Tj ET`;
+    const drawing = `q 200 0 0 200 200 320 cm /S Do Q 0 0.4 0.3 rg 60 700 475 80 re f 0 g BT /F 24 Tf 60 640 Td (${line}) Tj ET`;
     return [
-      `<< /Type /Page /Parent 2 0 R /MediaBox [0 0 595 842] /Contents ${5 + 2 * at} 0 R /Resources << /Font << /F 3 0 R >> >> >>`,
+      `<< /Type /Page /Parent 2 0 R /MediaBox [0 0 595 842] /Contents ${6 + 2 * at} 0 R /Resources << /Font << /F 3 0 R >> /XObject << /S 4 0 R >> >> >>`,
       `<< /Length ${drawing.length} >>\nstream\n${drawing}\nendstream`,
     ];
   };
   const objects = [
     '<< /Type /Catalog /Pages 2 0 R /OpenAction << /S /JavaScript /JS (app.alert(1)) >> >>',
-    `<< /Type /Pages /Count ${lines.length} /Kids [${lines.map((_, at) => `${4 + 2 * at} 0 R`).join(' ')}] >>`,
+    `<< /Type /Pages /Count ${lines.length} /Kids [${lines.map((_, at) => `${5 + 2 * at} 0 R`).join(' ')}] >>`,
     font,
+    SCAN,
     ...lines.flatMap(pageOf),
   ];
   let [body, table] = ['%PDF-1.4\n', `xref\n0 ${objects.length + 1}\n0000000000 65535 f \n`];

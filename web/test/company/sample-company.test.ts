@@ -117,7 +117,7 @@ async function openRoom(page: Page, room: string): Promise<void> {
     await pause();
     document.querySelector<HTMLElement>(`.room-link[href="${path}"]`)?.click();
     // Rows are rendered a few at a time.
-    for (let [rows, before] = [0, 0]; !rows || rows !== before; ) {
+    for (let [rows, before] = [0, 0]; !rows || rows !== before;) {
       await pause();
       [before, rows] = [rows, document.querySelectorAll('.row').length];
     }

@@ -18,7 +18,7 @@ function start(): Profiles & { reads: Read[] } {
     new Promise(resolve => {
       const answer = (name: string): Promise<void> => {
         resolve(ids.map(id => ({ id, name })));
-        return new Promise(setImmediate);
+        return new Promise(done => setImmediate(done));
       };
       reads.push({ ids, answer });
     });

@@ -51,7 +51,7 @@ function setUp({ mock }: TestContext) {
     void provisional.acknowledged({ ...entry, ...overrides }, { seq: String(seq), provisional: true });
   };
   const advance = async (ms = 500): Promise<void> => {
-    for (const end = now + ms; now < end; ) {
+    for (const end = now + ms; now < end;) {
       now += 500;
       mock.timers.tick(500);
       await new Promise(setImmediate);

@@ -1,6 +1,7 @@
 // Draws a PDF with PDF.js, because the browsers of phones cannot embed one. Its scripts, forms and links are not used.
 import { ZoomIn, ZoomOut } from 'lucide';
 import { getDocument, type PDFDocumentProxy, PDFWorker, TextLayer } from 'pdfjs-dist/legacy/build/pdf.mjs';
+import scanDecoder from 'pdfjs-dist/wasm/jbig2_nowasm_fallback.js?url';
 import type { VNode } from 'preact';
 import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks';
 import { pdfWorker } from '../trusted.ts';
@@ -40,8 +41,9 @@ export function Pdf({ blob, onFault }: { blob: Blob; onFault: (text: string) => 
         }
       }
       const worker = PDFWorker.create({ port });
-      // The content security policy forbids both `eval` and WebAssembly.
-      task = getDocument({ data, worker, BinaryDataFactory, isEvalSupported: false, useWasm: false });
+      // The content security policy forbids WebAssembly, so scans need a JavaScript decoder from this folder.
+      const wasmUrl = scanDecoder.replace(/[^/]*$/, '');
+      task = getDocument({ data, worker, BinaryDataFactory, wasmUrl, useWasm: false });
       const document = await task.promise;
       const { width, height } = (await document.getPage(1)).getViewport({ scale: 1 });
       return { document, ratio: width / height };

@@ -37,6 +37,11 @@ export function text(world: () => { cluster: Cluster; people: People }): void {
 
     await button(tessa, 'View plan.pdf').click();
     await tessa.getByText('First page').waitFor();
+    await tessa.waitForFunction(() => {
+      const canvas = document.querySelector<HTMLCanvasElement>('.pdf-page canvas');
+      const middle = canvas?.getContext('2d')?.getImageData(canvas.width / 2, canvas.height / 2, 1, 1);
+      return middle?.data.join() === '255,0,0,255';
+    });
     assert.deepEqual(await accessibilityViolations(tessa), []);
     await tessa.keyboard.press('End');
     await tessa.getByText('Last page').waitFor();

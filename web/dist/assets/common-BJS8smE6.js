@@ -1,1 +1,0 @@
-import{zn as e}from"./common-DAyVWdch.js";var t=t=>e(t).replace(/(^|[ -])\p{Ll}/gu,e=>e.toUpperCase());export{t};

@@ -1,0 +1,1 @@
+import{zn as e}from"./common-B2bbSVYW.js";var t=t=>e(t).replace(/(^|[ -])\p{Ll}/gu,e=>e.toUpperCase());export{t};

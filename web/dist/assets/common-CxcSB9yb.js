@@ -1,0 +1,1 @@
+import{Bi as e,Ii as t}from"./common-B2bbSVYW.js";await t(Object.assign({"./words/de.ftl":()=>e(()=>import(`./guests-de-B8DXjkkL.js`).then(e=>()=>e.default),[]),"./words/en.ftl":()=>e(()=>import(`./guests-en-BsrJo_Fr.js`).then(e=>()=>e.default),[])}));

@@ -1,1 +1,0 @@
-import{Ii as e,zi as t}from"./common-DAyVWdch.js";await e(Object.assign({"./words/de.ftl":()=>t(()=>import(`./guests-de-B8DXjkkL.js`).then(e=>e.default),[]),"./words/en.ftl":()=>t(()=>import(`./guests-en-BsrJo_Fr.js`).then(e=>e.default),[])}));

@@ -1,0 +1,1 @@
+export{s as Files,t as Tray,n as add,r as addUploaded,i as restore,a as sendFiles,o as setAutoSend}from"./common-cUW12Dj_.js";

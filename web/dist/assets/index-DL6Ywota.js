@@ -1,0 +1,1 @@
+import{Ci as e,Fi as l,I as c,Mi as r,Ni as i,Si as a,Sr as o,St as s,n,t,uo as u,wo as d,zr as f}from"./common-B2bbSVYW.js";var p=s.peek().language,m=r(p?[p]:navigator.languages);await l(m),f(sessionStorage.getItem(`hansard.token`)??void 0),addEventListener(`click`,e),u(),t(),c(),d(o(n,{}),document.body),navigator.serviceWorker?.register(a(i())).catch(()=>void 0);

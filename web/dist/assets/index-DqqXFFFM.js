@@ -1,1 +1,0 @@
-import{Ci as e,Co as t,Fi as n,I as r,Mi as i,Ni as a,Si as o,Sr as s,St as c,lo as l,n as u,t as d,zr as f}from"./common-DAyVWdch.js";var p=c.peek().language,m=i(p?[p]:navigator.languages);await n(m),f(sessionStorage.getItem(`hansard.token`)??void 0),addEventListener(`click`,e),l(),d(),r(),t(s(u,{}),document.body),navigator.serviceWorker?.register(o(a())).catch(()=>void 0);

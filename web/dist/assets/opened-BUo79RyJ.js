@@ -1,1 +1,0 @@
-export{v as save}from"./common-BhDGdM3l.js";

@@ -1,0 +1,1 @@
+export{v as save}from"./common-cUW12Dj_.js";

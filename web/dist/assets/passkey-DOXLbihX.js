@@ -1,0 +1,1 @@
+export{n as signInByPasskey}from"./common-DX5i98FY.js";

@@ -1,1 +1,0 @@
-export{n as signInByPasskey}from"./common-Bkb4ZCJz.js";

@@ -1,1 +1,0 @@
-export{t as RoomAccessDialog}from"./common-D8fC_9mq.js";

@@ -1,0 +1,1 @@
+export{t as RoomAccessDialog}from"./common-CVfmio64.js";

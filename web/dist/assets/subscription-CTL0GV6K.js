@@ -1,0 +1,1 @@
+export{t as CACHE,n as claim,r as devices,i as readDevices,a as reconcile,o as registered,s as remove,c as state}from"./common-JDqTIMU4.js";

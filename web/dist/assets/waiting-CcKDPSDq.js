@@ -1,0 +1,1 @@
+export{t as backlog,n as clusterStatus,r as health,i as missingWorkers,a as pollAudited,o as quarantinedFiles,s as readCluster,c as readHealth,l as readStopped,u as retryHealth,d as stopped,f as workers}from"./common-Bt7jHEQI.js";

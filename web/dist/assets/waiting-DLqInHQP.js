@@ -1,1 +1,0 @@
-export{t as backlog,n as clusterStatus,r as health,i as missingWorkers,a as pollAudited,o as quarantinedFiles,s as readCluster,c as readHealth,l as readStopped,u as retryHealth,d as stopped,f as workers}from"./common-C3WZHfB8.js";
