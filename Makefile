@@ -88,7 +88,7 @@ k8s-test: deps-faults ## Test on a real Kubernetes cluster (needs root) | ONLY=s
 		exec tests/kubernetes/run.sh "$(PROGRAMS)" $(ONLY)
 
 packages: $(if $(HANSARD),,dist) ## Build and test the Debian package, the container image and the SDK packages (needs root) | HANSARD=existing binary skips `make dist`; INSTALL=1 also tests `cargo install` from git
-	@$(ENV) && scripts/deps.sh packages && INSTALL=$(INSTALL) exec scripts/packages.sh "$(or $(HANSARD),$${CARGO_TARGET_DIR:-target}/dist/hansard)" target/packages
+	@$(ENV) && scripts/deps.sh packages sdk && INSTALL=$(INSTALL) exec scripts/packages.sh "$(or $(HANSARD),$${CARGO_TARGET_DIR:-target}/dist/hansard)" target/packages
 	@$(ENV) && $(MAKE) --no-print-directory sdk-packages HANSARD="$(or $(HANSARD),$${CARGO_TARGET_DIR:-target}/dist/hansard)"
 
 sdk-packages: $(if $(HANSARD),,build) ## Build the Python wheel and the npm tarball, and test both outside the checkout | HANSARD=existing binary skips `make build`

@@ -29,6 +29,7 @@ has_libclang() {
 # With an unusable version, the bundled copy is compiled, and there is nothing to install.
 has_rocksdb() { [ "${ROCKSDB:-system}" = bundled ] || scripts/rocksdb.sh >/dev/null || [ $? = 2 ]; }
 has_python() { python3 -c "import $1" 2>/dev/null; }
+has_node() { has npm && [ "$(node --print 'parseInt(process.versions.node)')" -ge "$minimum_node" ]; }
 has_font() { [ -n "$(find /usr/share/fonts -name "$1" 2>/dev/null)" ]; }
 
 manager=
@@ -69,7 +70,7 @@ check() { # GROUP...
         releases) need zstd has zstd ;;
         sdk)
             check python
-            need npm,npm,node has npm
+            has_node || node=missing
             need python3-venv,python3,python has_python 'ensurepip, venv'
             ;;
         bench)
@@ -128,14 +129,15 @@ check() { # GROUP...
 
 minimum=$(sed -n 's/^rust-version = "\(.*\)"/\1/p' Cargo.toml)
 minor=$(cargo --version 2>/dev/null | cut -d . -f 2 || true)
-rust='' packages='' lists='' xcode=''
+minimum_node=$(sed -n 's/.*"node": ">=\(.*\)"/\1/p' web/package.json)
+rust='' node='' packages='' lists='' xcode=''
 [ "${minor:-0}" -ge "${minimum#*.}" ] || rust=missing
 check "$@"
-[ -n "$rust$packages$lists$xcode" ] || exit 0
+[ -n "$rust$node$packages$lists$xcode" ] || exit 0
 
 sudo=
 [ "$(id -u)" = 0 ] || sudo=sudo
-if [ -z "$rust" ] && [ "$manager" = apt-get ] && has "${sudo:-apt-get}"; then
+if [ -z "$rust$node" ] && [ "$manager" = apt-get ] && has "${sudo:-apt-get}"; then
     echo "deps: installing${packages:- the package lists}"
     if $sudo apt-get -qq update && $sudo env DEBIAN_FRONTEND=noninteractive apt-get -qq install --yes --no-install-recommends $packages; then
         packages='' lists=''
@@ -147,6 +149,7 @@ fi
 {
     echo "deps: some prerequisites are missing. Install them, and then try again."
     [ -z "$rust" ] || echo "  Rust $minimum or later: run \`rustup update stable\`, or see https://rustup.rs"
+    [ -z "$node" ] || echo "  Node.js $minimum_node or later, with npm: see https://nodejs.org"
     [ -z "$xcode" ] || echo "  Apple's compilers: xcode-select --install"
     [ -z "$packages$lists" ] || case $manager in
     apt-get) echo "  As root: apt-get update && apt-get install --no-install-recommends$packages" ;;

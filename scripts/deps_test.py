@@ -41,6 +41,12 @@ class Prerequisites(unittest.TestCase):
         self.assertIn("As root: apt-get update", result.stderr)
         self.assertNotIn("Rust", result.stderr)
 
+    def test_old_node_is_named(self):
+        for version, status in {18: 1, 999: 0}.items():
+            programs = {"node": f"echo {version}", "npm": "", "python3": "", "cargo": "echo cargo 1.999.0"}
+            result = self.run_script("deps.sh sdk", programs)
+            self.assertEqual((result.returncode, "Node.js 26 or later" in result.stderr), (status, bool(status)))
+
     def test_only_a_safe_rocksdb_is_linked_and_no_version_stops_the_build(self):
         for version, is_linked in {"6.11.4": False, "7.8.3": True, "8.1.1": False, "8.6.7": False, "8.11.4": True, "11.8.1": True}.items():
             folder = self.folder()

@@ -15,9 +15,6 @@ trap 'rm -rf "$scratch"' EXIT
 cd "$scratch"
 unset PYTHONPATH NODE_PATH
 
-# Debian 12 ships Node 18, and the SDK needs 20.
-node -e 'process.exit(parseInt(process.versions.node) < 20 ? 1 : 0)' || PATH=$("$root/scripts/tools.sh" node)/bin:$PATH
-
 for sdk in python typescript; do "$root/sdk/$sdk/run.sh" package built >/dev/null; done
 
 python3 -m venv venv

@@ -18,12 +18,15 @@ jobs:
     runs-on: ${{ matrix.runner }}
     container:
       # A binary from Debian 12 also runs on newer systems.
-      image: rust:1.95-bookworm
+      image: rust:1.100-bookworm
       # The packages are tested in a chroot.
       options: --init --privileged
     timeout-minutes: 180
     steps:
       - uses: actions/checkout@v5
+      - uses: actions/setup-node@v5
+        with:
+          node-version: 26
       - name: Check that the tag matches the version
         run: grep -qxF "version = \"${GITHUB_REF_NAME#v}\"" Cargo.toml
       - run: git config --global --add safe.directory "$PWD" && make packages

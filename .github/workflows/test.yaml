@@ -17,7 +17,7 @@ jobs:
       matrix:
         runner: [ubuntu-24.04, ubuntu-24.04-arm]
         # The minimum Rust version on Debian 12, and the newest on Debian 13.
-        image: ["rust:1.95-bookworm", "rust:1-trixie"]
+        image: ["rust:1.100-bookworm", "rust:1-trixie"]
     runs-on: ${{ matrix.runner }}
     container:
       image: ${{ matrix.image }}
@@ -31,12 +31,15 @@ jobs:
     name: .ci/run
     runs-on: ubuntu-24.04
     container:
-      image: rust:1.95-bookworm
+      image: rust:1.100-bookworm
       # Some tests create namespaces and mount file systems.
       options: --init --privileged --shm-size 2g
     timeout-minutes: 120
     steps:
       - uses: actions/checkout@v5
+      - uses: actions/setup-node@v5
+        with:
+          node-version: 26
       - uses: mamba-org/setup-micromamba@v2
         with:
           micromamba-binary-path: /usr/local/bin/micromamba

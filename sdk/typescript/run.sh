@@ -14,14 +14,6 @@ cd "$(dirname "${BASH_SOURCE[0]}")"
 sdk=$PWD
 root=$(cd ../.. && pwd)
 
-# Debian 12 ships Node 18, which is too old for the build tools. PyPI has newer versions.
-has_recent_node() {
-    command -v node >/dev/null && node -e 'const [major, minor] = process.versions.node.split("."); process.exit(major * 100 + +minor < 2019 ? 1 : 0)'
-}
-if ! has_recent_node; then
-    venv=$("$root/scripts/tools.sh" node)
-    PATH=$venv/bin:$PATH
-fi
 PATH=$sdk/node_modules/.bin:$PATH
 
 # Runs a command under a lock, so that concurrent runs wait for an installation or a build in progress. Its output goes
@@ -32,7 +24,7 @@ locked() {
 
 install_tools() {
     cmp -s package-lock.json node_modules/installed.json && return
-    npm ci --no-audit --no-fund --loglevel=error && cp package-lock.json node_modules/installed.json
+    npm ci --engine-strict --no-audit --no-fund --loglevel=error && cp package-lock.json node_modules/installed.json
 }
 
 fingerprint() { # PATH...

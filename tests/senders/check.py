@@ -145,7 +145,6 @@ def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("hansard", type=pathlib.Path, help="the program to test")
     parser.add_argument("alertmanager", type=pathlib.Path, help="the folder of `scripts/tools.sh alertmanager`")
-    parser.add_argument("node", type=pathlib.Path, help="the program Node.js, of version 20 or later")
     parser.add_argument("bolt", type=pathlib.Path, help="the folder of `scripts/tools.sh bolt`")
     parser.add_argument("-k", default="", metavar="TEXT", help="run the checks whose names contain TEXT")
     args = parser.parse_args()
@@ -164,7 +163,7 @@ def main() -> None:
         apprise_posts_as_to_mattermost,
         standard_webhooks_library_verifies_deliveries,
         slack_apps.bolt_for_python_answers_a_command_and_a_mention,
-        functools.update_wrapper(functools.partial(javascript, args.node, args.bolt), javascript),
+        functools.update_wrapper(functools.partial(javascript, args.bolt), javascript),
     ]
     if not (checks := [check for check in checks if args.k in check.__name__]):
         parser.error("no check matches -k")

@@ -109,8 +109,8 @@ def bolt_for_python_answers_a_command_and_a_mention(room: Room) -> None:
     app_answers(room, "Python app", [sys.executable, "-B", HERE / "bolt_app.py"], HERE)
 
 
-def bolt_for_javascript_answers_a_command_and_a_mention(node: pathlib.Path, bolt: pathlib.Path, room: Room) -> None:
-    app_answers(room, "JavaScript app", [node.resolve(), HERE / "bolt_app.mjs"], bolt)
+def bolt_for_javascript_answers_a_command_and_a_mention(bolt: pathlib.Path, room: Room) -> None:
+    app_answers(room, "JavaScript app", ["node", HERE / "bolt_app.mjs"], bolt)
 
 
 def slack_web_client_finds_users_and_rooms(room: Room) -> None:

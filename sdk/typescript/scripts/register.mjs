@@ -1,4 +1,8 @@
 // Preloaded by `run.sh exec`, so that a program anywhere imports this checkout's SDK as `hansard`.
-import { register } from 'node:module';
+import { registerHooks } from 'node:module';
 
-register('./resolve.mjs', import.meta.url);
+// A package can import itself by name, so resolve the name as if this file had imported it.
+registerHooks({
+  resolve: (specifier, context, next) =>
+    next(specifier, /^hansard(\/|$)/.test(specifier) ? { ...context, parentURL: import.meta.url } : context),
+});
