@@ -6,6 +6,7 @@ use hansard_command::files;
 use hansard_runtime::net::{Role, office_name};
 use rcgen::{
     BasicConstraints, CertificateParams, DnType, ExtendedKeyUsagePurpose, IsCa, Issuer, KeyPair, KeyUsagePurpose,
+    PKCS_ECDSA_P256_SHA256,
 };
 
 use super::layout::Layout;
@@ -19,7 +20,7 @@ impl Ca {
     pub(crate) fn load_or_create(layout: &Layout) -> Result<Self> {
         let (cert, key) = (layout.ca_cert(), layout.ca_key());
         if !cert.exists() || !key.exists() {
-            let pair = KeyPair::generate()?;
+            let pair = KeyPair::generate_for(&PKCS_ECDSA_P256_SHA256)?;
             let certificate = params()?.self_signed(&pair)?;
             files::write_private(&key, pair.serialize_pem().as_bytes())?;
             files::write(&cert, certificate.pem().as_bytes())?;
@@ -43,7 +44,7 @@ impl Ca {
         params.key_usages = vec![KeyUsagePurpose::DigitalSignature];
         params.extended_key_usages = vec![ExtendedKeyUsagePurpose::ServerAuth, ExtendedKeyUsagePurpose::ClientAuth];
         params.use_authority_key_identifier_extension = true;
-        let pair = KeyPair::generate()?;
+        let pair = KeyPair::generate_for(&PKCS_ECDSA_P256_SHA256)?;
         let certificate = params.signed_by(&pair, &self.issuer)?;
         files::write_private(&key, pair.serialize_pem().as_bytes())?;
         files::write(&cert, certificate.pem().as_bytes())
@@ -76,6 +77,10 @@ mod tests {
         Ca::load_or_create(&layout).unwrap().ensure(&layout, "router1", Role::Router, Some("boston")).unwrap();
         let mode = std::fs::metadata(layout.key("node1")).unwrap().permissions().mode();
         assert_eq!(mode & 0o777, 0o600);
+        for path in [layout.ca_key(), layout.key("node1")] {
+            let key = KeyPair::from_pem(&std::fs::read_to_string(path).unwrap()).unwrap();
+            assert_eq!(key.algorithm(), &PKCS_ECDSA_P256_SHA256);
+        }
 
         let tls =
             |name: &str| Tls::load(&TlsPaths::mutual(layout.cert(name), layout.key(name), layout.ca_cert())).unwrap();

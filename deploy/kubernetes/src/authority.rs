@@ -10,7 +10,7 @@ use data_encoding::BASE64;
 use hansard_runtime::net::{Role, office_name};
 use rcgen::{
     BasicConstraints, CertificateParams, DistinguishedName, DnType, ExtendedKeyUsagePurpose, IsCa, Issuer, KeyPair,
-    KeyUsagePurpose, PublicKeyData,
+    KeyUsagePurpose, PKCS_ECDSA_P256_SHA256, PublicKeyData,
 };
 use rustls::RootCertStore;
 use rustls::pki_types::pem::PemObject;
@@ -57,7 +57,7 @@ pub(crate) struct Authority {
 
 impl Authority {
     pub(crate) fn generate(now_s: u64) -> Result<Self> {
-        let key = KeyPair::generate()?;
+        let key = KeyPair::generate_for(&PKCS_ECDSA_P256_SHA256)?;
         let certificate = authority_params(now_s).self_signed(&key)?;
         Ok(Self { trusted: vec![certificate.der().clone()], key, next_key: None })
     }
@@ -127,7 +127,7 @@ impl Authority {
     pub(crate) fn issue(&self, names: &[String], now_s: u64) -> Result<Identity> {
         let mut params = leaf_params(names, now_s)?;
         params.extended_key_usages.push(ExtendedKeyUsagePurpose::ClientAuth);
-        let key = KeyPair::generate()?;
+        let key = KeyPair::generate_for(&PKCS_ECDSA_P256_SHA256)?;
         let certificate = params.signed_by(&key, &Issuer::new(authority_params(now_s), &self.key))?;
 
         let mut roots = RootCertStore::empty();
@@ -150,7 +150,7 @@ pub(crate) fn role_names(role: Role, office: Option<&str>) -> Vec<String> {
 
 /// Creates a self-signed server certificate, for use until the company has a trusted one.
 pub(crate) fn self_signed(names: &[String], now_s: u64) -> Result<Identity> {
-    let key = KeyPair::generate()?;
+    let key = KeyPair::generate_for(&PKCS_ECDSA_P256_SHA256)?;
     Ok(Identity { certificate: leaf_params(names, now_s)?.self_signed(&key)?.pem(), key: key.serialize_pem() })
 }
 
@@ -183,4 +183,19 @@ fn params(common_name: &str, now_s: u64, lifetime_s: u64) -> CertificateParams {
     params.not_before = time(now_s.saturating_sub(CLOCK_SKEW_S));
     params.not_after = time(now_s + lifetime_s);
     params
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn keys_have_the_same_curve_as_those_of_the_script_and_of_cert_manager() {
+        let (authority, names) = (Authority::generate(DAY_S).unwrap(), role_names(Role::Node, None));
+        let identities = [authority.issue(&names, DAY_S).unwrap(), self_signed(&names, DAY_S).unwrap()];
+        let [issued, own] = identities.map(|identity| KeyPair::from_pem(&identity.key).unwrap());
+        for key in [authority.key, issued, own] {
+            assert_eq!(key.algorithm(), &PKCS_ECDSA_P256_SHA256);
+        }
+    }
 }

@@ -199,7 +199,7 @@ async fn push_and_digest_parts_notify_only_their_own_users() {
     for (user, name) in &users {
         let subscription = json!({
             "endpoint": format!("https://{name}.push.example.com/device"),
-            "p256dh": BASE64.encode(rcgen::KeyPair::generate().unwrap().public_key_raw()),
+            "p256dh": BASE64.encode(rcgen::KeyPair::generate_for(&rcgen::PKCS_ECDSA_P256_SHA256).unwrap().public_key_raw()),
             "auth": BASE64.encode(&[7; 16]),
             "timeZone": "UTC",
         });
