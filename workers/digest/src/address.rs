@@ -2,6 +2,7 @@
 //! their `xn--` form.
 
 use lettre::Address;
+use lettre::message::Mailbox;
 
 // The parameters of Punycode, RFC 3492.
 const DIGITS: &[u8; 36] = b"abcdefghijklmnopqrstuvwxyz0123456789";
@@ -14,9 +15,24 @@ const FIRST_BIAS: usize = 72;
 
 /// Parses an address and converts its domain to ASCII. Returns `None` if the address is invalid.
 pub(crate) fn parse(text: &str) -> Option<Address> {
-    let address: Address = text.trim().parse().ok()?;
+    let (user, domain) = text.trim().rsplit_once('@')?;
+    let address = checked(user, domain)?;
     let label = |label: &str| if label.is_ascii() { label.to_owned() } else { punycode(&label.to_lowercase()) };
-    Address::new(address.user(), address.domain().split('.').map(label).collect::<Vec<_>>().join(".")).ok()
+    checked(user, &address.domain().split('.').map(label).collect::<Vec<_>>().join("."))
+}
+
+/// Parses an address that may have a name, such as `Hansard <chat@example.com>`.
+pub(crate) fn parse_mailbox(text: &str) -> Option<Mailbox> {
+    text.parse().ok().or_else(|| {
+        let (start, end) = text.rsplit_once('@')?;
+        let Mailbox { name, email } = format!("{start}@{}", end.replace('_', "x")).parse().ok()?;
+        Some(Mailbox::new(name, checked(email.user(), end.get(..email.domain().len())?)?))
+    })
+}
+
+/// Validates an address as lettre does, but allows underscores in the domain. Some internal domains have them.
+fn checked(user: &str, domain: &str) -> Option<Address> {
+    Address::new(user, domain.replace('_', "x")).is_ok().then(|| Address::new_dangerous(user, domain))
 }
 
 fn punycode(label: &str) -> String {

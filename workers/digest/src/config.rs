@@ -7,6 +7,8 @@ use hansard_domain::part::Part;
 use hansard_record::RecordError;
 use lettre::message::Mailbox;
 
+use crate::address;
+
 #[derive(Clone)]
 pub struct DigestConfig {
     /// The worker name under which the cluster stores this worker's cursors.
@@ -51,7 +53,7 @@ pub enum DigestError {
 
 impl DigestConfig {
     pub(crate) fn sender(&self) -> Result<Mailbox, DigestError> {
-        self.from.parse().map_err(|_| DigestError::From(self.from.clone()))
+        address::parse_mailbox(&self.from).ok_or_else(|| DigestError::From(self.from.clone()))
     }
 
     /// Parses the server URL. Returns whether it uses implicit TLS (`smtps`), the host and the port.

@@ -2,8 +2,9 @@
 //! part.
 
 use lettre::Message;
-use lettre::message::header::{Header, HeaderName, HeaderValue};
-use lettre::message::{Mailbox, MultiPart};
+use lettre::address::Envelope;
+use lettre::message::header::{self, Header, HeaderName, HeaderValue};
+use lettre::message::{Mailbox, Mailboxes, MessageBuilder, MultiPart};
 
 use crate::address;
 use crate::addressee::{Addressee, UnreadRoom, UnreadSummary};
@@ -52,7 +53,6 @@ impl Header for NoReplies {
 
 /// Composes a digest. Returns `None` if the recipient's address is invalid.
 pub(crate) fn compose(from: &Mailbox, recipient: &Addressee, unread: &UnreadSummary, link: &str) -> Option<Message> {
-    let address = address::parse(&recipient.email)?;
     let language = Language::from_locale(&recipient.language);
     let name = single_line(&recipient.name);
     let mut rooms: Vec<&UnreadRoom> = unread.rooms.iter().collect();
@@ -60,18 +60,12 @@ pub(crate) fn compose(from: &Mailbox, recipient: &Addressee, unread: &UnreadSumm
     let (shown, more) = (&rooms[..rooms.len().min(MAX_LISTED_ROOMS)], rooms.len().saturating_sub(MAX_LISTED_ROOMS));
     // The Message-ID is deterministic, so that mail servers can recognise duplicates of the same digest.
     let id = format!("<{}.{}@{}>", recipient.person, recipient.revision, from.email.domain());
-    let builder = Message::builder()
-        .from(from.clone())
-        .to(Mailbox::new((!name.is_empty()).then(|| name.clone()), address))
-        .subject(language.subject(unread.messages()))
-        .message_id(Some(id))
-        .header(AutoSubmitted)
-        .header(NoReplies);
+    let builder = Message::builder().subject(language.subject(unread.messages())).message_id(Some(id));
     let parts = MultiPart::alternative_plain_html(
         plain_text(language, &name, shown, more, link),
         html(language, &name, shown, more, link),
     );
-    builder.multipart(parts).ok()
+    addressed(builder, from, recipient, parts)
 }
 
 /// Composes the e-mail with a password reset link. Returns `None` if the recipient's address is invalid.
@@ -109,7 +103,6 @@ fn with_link(
     [subject, intro, label, footer]: [&str; 4],
     link: &str,
 ) -> Option<Message> {
-    let address = address::parse(&recipient.email)?;
     let (language, name) = (Language::from_locale(&recipient.language), single_line(&recipient.name));
     let text = format!("{}\n\n{intro}\n\n{link}\n\n{footer}\n", language.greeting(&name));
     let html = format!(
@@ -123,13 +116,23 @@ fn with_link(
         escaped(label),
         escaped(footer),
     );
-    let builder = Message::builder()
-        .from(from.clone())
+    addressed(Message::builder().subject(subject), from, recipient, MultiPart::alternative_plain_html(text, html))
+}
+
+/// Completes an e-mail. Returns `None` if the recipient's address is invalid.
+fn addressed(builder: MessageBuilder, from: &Mailbox, recipient: &Addressee, parts: MultiPart) -> Option<Message> {
+    let (address, name) = (address::parse(&recipient.email)?, single_line(&recipient.name));
+    let mut message = builder
+        .envelope(Envelope::new(Some(from.email.clone()), vec![address.clone()]).ok()?)
+        // The builder parses its sender again and would refuse an underscore, so the real one is set afterwards.
+        .from("placeholder@example.com".parse().ok()?)
         .to(Mailbox::new((!name.is_empty()).then_some(name), address))
-        .subject(subject)
         .header(AutoSubmitted)
-        .header(NoReplies);
-    builder.multipart(MultiPart::alternative_plain_html(text, html)).ok()
+        .header(NoReplies)
+        .multipart(parts)
+        .ok()?;
+    message.headers_mut().set(header::From::from(Mailboxes::from(from.clone())));
+    Some(message)
 }
 
 fn plain_text(language: Language, name: &str, rooms: &[&UnreadRoom], more: usize, link: &str) -> String {
@@ -184,19 +187,38 @@ mod tests {
 
     use super::*;
 
-    fn render(name: &str, room: &str, language: &str) -> (String, String, String) {
-        let recipient = Addressee {
+    fn addressee(name: &str, email: &str, language: &str) -> Addressee {
+        Addressee {
             url: String::new(),
             person: PersonId::from_bytes([1; 16]),
             name: name.to_owned(),
-            email: "ann@example.com".to_owned(),
+            email: email.to_owned(),
             language: language.to_owned(),
             time_zone: String::new(),
             preferences: DigestSettings::default(),
             since_us: 0,
             last_digest_us: 0,
             revision: 7,
-        };
+        }
+    }
+
+    #[test]
+    fn domains_may_contain_underscores() {
+        let from = address::parse_mailbox("Our_Chat <our_chat@corp_ny.example>").unwrap();
+        let recipient = addressee("Ann", "ann@corp_la.example", "en");
+        let digest = compose(&from, &recipient, &UnreadSummary::default(), "https://x");
+        for message in [digest, compose_reminder(&from, &recipient, 1, "https://x")].map(Option::unwrap) {
+            assert_eq!(message.envelope().from().unwrap().to_string(), "our_chat@corp_ny.example");
+            assert_eq!(message.envelope().to()[0].to_string(), "ann@corp_la.example");
+            assert_eq!(message.headers().get_raw("From"), Some("Our_Chat <our_chat@corp_ny.example>"));
+            assert_eq!(message.headers().get_raw("To"), Some("Ann <ann@corp_la.example>"));
+        }
+        assert!(address::parse("ann@corp_la.example>\r\nDATA").is_none());
+        assert!(address::parse_mailbox("chat@corp_ny example").is_none());
+    }
+
+    fn render(name: &str, room: &str, language: &str) -> (String, String, String) {
+        let recipient = addressee(name, "ann@example.com", language);
         let room = UnreadRoom { name: room.to_owned(), peer: None, messages: 3, mentions: 1 };
         let (from, unread) = (
             "chat@example.com".parse().unwrap(),
