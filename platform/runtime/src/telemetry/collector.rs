@@ -3,6 +3,7 @@
 
 use std::path::PathBuf;
 
+use axum::http::{HeaderMap, HeaderName, HeaderValue};
 use percent_encoding::percent_decode_str;
 
 use super::TelemetryConfig;
@@ -41,8 +42,9 @@ pub(super) struct Collector {
     pub(super) protocol: Protocol,
     /// A PEM file of the CAs for an https collector. Defaults to the system's CAs.
     pub(super) roots: Option<PathBuf>,
-    /// The headers of each request. The exporters of traces and logs read the same variables themselves.
-    pub(super) headers: Vec<(String, String)>,
+    /// The headers of each request. The exporters of traces and logs read the same variables themselves, but drop
+    /// values that are not ASCII.
+    pub(super) headers: HeaderMap,
 }
 
 #[derive(Debug, Default, PartialEq, Eq)]
@@ -117,10 +119,13 @@ pub(super) fn find(
 }
 
 /// Parses `name=value,name=value`, in which values are percent-encoded.
-fn parse_headers(text: &str) -> Vec<(String, String)> {
-    let decode = |text: &str| percent_decode_str(text.trim()).decode_utf8_lossy().into_owned();
-    let pairs = text.split(',').filter_map(|pair| pair.split_once('='));
-    pairs.map(|(name, value)| (name.trim().to_owned(), decode(value))).collect()
+pub(super) fn parse_headers(text: &str) -> HeaderMap {
+    let header = |pair: &str| {
+        let (name, value) = pair.split_once('=')?;
+        let value: Vec<u8> = percent_decode_str(value.trim()).collect();
+        Some((HeaderName::try_from(name.trim()).ok()?, HeaderValue::from_bytes(&value).ok()?))
+    };
+    text.split(',').filter_map(header).collect()
 }
 
 /// Guesses the protocol from the URL: HTTP if it has the port or path of OTLP over HTTP, and gRPC otherwise.
@@ -233,8 +238,9 @@ mod tests {
 
     #[test]
     fn header_values_are_percent_decoded() {
-        let expected = [("authorization", "Basic YQ=="), ("tenant", "a")].map(|(name, it)| (name.into(), it.into()));
-        assert_eq!(parse_headers("authorization=Basic%20YQ==, tenant = a,broken"), expected);
+        let headers = parse_headers("authorization=Basic%20YQ==, tenant = a,broken");
+        let found: Vec<_> = headers.iter().map(|(name, value)| (name.as_str(), value.to_str().unwrap())).collect();
+        assert_eq!(found, [("authorization", "Basic YQ=="), ("tenant", "a")]);
     }
 
     #[test]

@@ -12,6 +12,7 @@ use opentelemetry_sdk::Resource;
 use opentelemetry_sdk::error::OTelSdkResult;
 use opentelemetry_sdk::logs::LogBatch;
 use opentelemetry_sdk::trace::SpanData;
+use tonic::metadata::MetadataMap;
 use tonic::transport::{Certificate, ClientTlsConfig};
 
 use super::collector::{Collector, Protocol};
@@ -52,6 +53,7 @@ macro_rules! build {
         match $collector.protocol {
             Protocol::Grpc => {
                 let builder = <$exporter>::builder().with_tonic().with_endpoint(&$collector.endpoint);
+                let builder = builder.with_metadata(MetadataMap::from_headers($collector.headers.clone()));
                 match grpc_tls($collector)? {
                     Some(tls) => builder.with_tls_config(tls).build(),
                     None => builder.build(),
@@ -115,7 +117,7 @@ pub(super) fn grpc_tls(collector: &Collector) -> Result<Option<ClientTlsConfig>,
 }
 
 pub(super) fn http_client(collector: &Collector) -> Result<Http, String> {
-    Http::new(roots(collector)?.as_deref())
+    Http::new(roots(collector)?.as_deref(), collector.headers.clone())
 }
 
 /// Returns the CA certificates for a collector, or `None` if it does not use TLS.

@@ -23,9 +23,13 @@ use tokio_rustls::TlsAcceptor;
 use tokio_rustls::rustls::ServerConfig;
 use tokio_rustls::rustls::pki_types::PrivateKeyDer;
 
-use super::collector::{Collector, Protocol};
+use super::collector::{Collector, Protocol, parse_headers};
 use super::export;
 use super::metrics::MetricsExporter;
+
+/// A header whose value is not ASCII, as configured and as it appears in an HTTP request.
+const HEADER: &str = "office=z%C3%BCrich";
+const HEADER_LINE: &str = "\r\noffice: zürich\r\n";
 
 /// Writes a self-signed certificate for localhost. Returns its path, and an acceptor that presents it.
 fn tls(dir: &tempfile::TempDir, protocol: &str) -> (PathBuf, TlsAcceptor) {
@@ -45,7 +49,7 @@ fn tls(dir: &tempfile::TempDir, protocol: &str) -> (PathBuf, TlsAcceptor) {
 
 /// Sends one span, and waits until the export succeeds or fails.
 async fn send(endpoint: String, protocol: Protocol, roots: Option<PathBuf>) -> OTelSdkResult {
-    let exporter = export::spans(&Collector { endpoint, protocol, roots, headers: Vec::new() }).unwrap();
+    let exporter = export::spans(&Collector { endpoint, protocol, roots, headers: parse_headers(HEADER) }).unwrap();
     let provider = SdkTracerProvider::builder().with_batch_exporter(exporter).build();
     drop(provider.tracer("test").start("a span"));
     // The flush blocks, and the mock collector runs on this runtime.
@@ -66,6 +70,7 @@ async fn serve_one<M: Message + Default>(mut io: impl AsyncRead + AsyncWrite + U
     let head = String::from_utf8(head).unwrap().to_lowercase();
     let length = head.lines().find_map(|line| line.strip_prefix("content-length: ")).unwrap().parse().unwrap();
     assert!(head.contains("content-type: application/x-protobuf") && head.contains("\r\nhost: localhost:"), "{head}");
+    assert!(head.contains(HEADER_LINE), "{head}");
     let mut body = vec![0; length];
     io.read_exact(&mut body).await.unwrap();
     io.write_all(b"HTTP/1.1 200 OK\r\ncontent-type: application/x-protobuf\r\ncontent-length: 0\r\n\r\n")
@@ -106,13 +111,13 @@ async fn metrics_and_logs_arrive_over_http() {
         endpoint: format!("http://localhost:{}/v1/{signal}", address.port()),
         protocol: Protocol::Http,
         roots: None,
-        headers: vec![("tenant".to_owned(), "chat".to_owned())],
+        headers: parse_headers(HEADER),
     };
     let exporter = MetricsExporter::new(&collector("metrics"), &super::resource("test", "one")).unwrap();
     let sent = tokio::spawn(async move { exporter.export(crate::Metrics::new()).await });
     let (head, request): (_, ExportMetricsServiceRequest) = serve_one(listener.accept().await.unwrap().0).await;
     sent.await.unwrap().unwrap();
-    assert!(head.starts_with("post /v1/metrics ") && head.contains("\r\ntenant: chat\r\n"), "{head}");
+    assert!(head.starts_with("post /v1/metrics "), "{head}");
     let metrics = &request.resource_metrics[0].scope_metrics[0].metrics;
     assert!(metrics.iter().any(|metric| metric.name == "process_cpu_seconds"), "{metrics:?}");
 
@@ -135,6 +140,7 @@ impl TraceService for Grpc {
         &self,
         request: tonic::Request<ExportTraceServiceRequest>,
     ) -> Result<tonic::Response<ExportTraceServiceResponse>, tonic::Status> {
+        assert_eq!(request.metadata().get("office").unwrap().as_encoded_bytes(), "zürich".as_bytes());
         self.0.send(names(request.into_inner())).unwrap();
         Ok(tonic::Response::new(ExportTraceServiceResponse::default()))
     }

@@ -7,7 +7,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use axum::body::Body;
-use axum::http::{Uri, header};
+use axum::http::{HeaderMap, Uri, header};
 use hyper::client::conn::http1;
 use hyper_util::rt::TokioIo;
 use opentelemetry_http::{Bytes, HttpClient, HttpError, Request, Response};
@@ -28,13 +28,14 @@ pub(super) struct Http {
     /// The runtime for the requests, because the exporter calls from a thread outside it.
     runtime: Handle,
     tls: Option<TlsConnector>,
+    headers: HeaderMap,
 }
 
 impl Http {
-    /// Creates a client, which uses TLS if `roots` gives CA certificates in PEM format. Must be called inside a tokio
-    /// runtime.
-    pub(super) fn new(roots: Option<&[u8]>) -> Result<Self, String> {
-        Ok(Self { runtime: Handle::current(), tls: roots.map(connector).transpose()? })
+    /// Creates a client that adds `headers` to each request. It uses TLS if `roots` gives CA certificates in PEM
+    /// format. Must be called inside a tokio runtime.
+    pub(super) fn new(roots: Option<&[u8]>, headers: HeaderMap) -> Result<Self, String> {
+        Ok(Self { runtime: Handle::current(), tls: roots.map(connector).transpose()?, headers })
     }
 }
 
@@ -56,7 +57,8 @@ impl fmt::Debug for Http {
 
 #[tonic::async_trait]
 impl HttpClient for Http {
-    async fn send_bytes(&self, request: Request<Bytes>) -> Result<Response<Bytes>, HttpError> {
+    async fn send_bytes(&self, mut request: Request<Bytes>) -> Result<Response<Bytes>, HttpError> {
+        request.headers_mut().extend(self.headers.clone());
         let tls = self.tls.clone();
         let response = self.runtime.spawn(async { tokio::time::timeout(TIMEOUT, post(request, tls)).await });
         Ok(response.await???)

@@ -2,8 +2,8 @@
 
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
+use axum::http::HeaderMap;
 use axum::http::header::CONTENT_TYPE;
-use axum::http::{HeaderMap, HeaderName, HeaderValue};
 use opentelemetry_http::{Bytes, HttpClient, HttpError, Request};
 use opentelemetry_proto::tonic::collector::metrics::v1::ExportMetricsServiceRequest;
 use opentelemetry_proto::tonic::collector::metrics::v1::metrics_service_client::MetricsServiceClient;
@@ -28,13 +28,12 @@ const TIMEOUT: Duration = Duration::from_secs(10);
 const MIN_INTERVAL: Duration = Duration::from_millis(100);
 
 enum Client {
-    Grpc(Channel),
+    Grpc(Channel, HeaderMap),
     Http(Http, String),
 }
 
 pub(super) struct MetricsExporter {
     exporter: Exporter<Client>,
-    headers: HeaderMap,
     resource: Resource,
     started_ns: u64,
 }
@@ -49,16 +48,12 @@ impl MetricsExporter {
                 if let Some(tls) = grpc_tls(collector)? {
                     endpoint = endpoint.tls_config(tls).map_err(|error| error.to_string())?;
                 }
-                Client::Grpc(endpoint.connect_lazy())
+                Client::Grpc(endpoint.connect_lazy(), collector.headers.clone())
             }
-        };
-        let header = |(name, value): &(String, String)| {
-            Some((HeaderName::try_from(name).ok()?, HeaderValue::try_from(value).ok()?))
         };
         let attributes = resource.iter().map(|(key, value)| attribute(key.as_str(), value.to_string())).collect();
         Ok(Self {
             exporter: Exporter::new(client, "metric", collector),
-            headers: collector.headers.iter().filter_map(header).collect(),
             resource: Resource { attributes, ..Resource::default() },
             started_ns: now_ns(),
         })
@@ -89,15 +84,14 @@ impl MetricsExporter {
             ResourceMetrics { resource: Some(self.resource.clone()), scope_metrics: vec![scope], ..Default::default() };
         let message = ExportMetricsServiceRequest { resource_metrics: vec![all] };
         match &self.exporter.inner {
-            Client::Grpc(channel) => {
+            Client::Grpc(channel, headers) => {
                 let mut request = tonic::Request::new(message);
-                *request.metadata_mut() = MetadataMap::from_headers(self.headers.clone());
+                *request.metadata_mut() = MetadataMap::from_headers(headers.clone());
                 MetricsServiceClient::new(channel.clone()).export(request).await?;
             }
             Client::Http(client, url) => {
                 let request = Request::post(url).header(CONTENT_TYPE, "application/x-protobuf");
-                let mut request = request.body(Bytes::from(message.encode_to_vec()))?;
-                request.headers_mut().extend(self.headers.clone());
+                let request = request.body(Bytes::from(message.encode_to_vec()))?;
                 let status = client.send_bytes(request).await?.status();
                 if !status.is_success() {
                     return Err(format!("the collector responded with {status}").into());

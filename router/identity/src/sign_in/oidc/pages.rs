@@ -183,7 +183,8 @@ async fn update_profile(sign_in: &SignIn, holder: &Holder, profile: &ProviderSig
 
 fn see_other(location: &str, cookies: Vec<HeaderValue>) -> Response {
     let mut response = (StatusCode::SEE_OTHER, [(CACHE_CONTROL, "no-store")]).into_response();
-    let target = HeaderValue::try_from(location).unwrap_or(HeaderValue::from_static("/"));
+    // Browsers accept a provider's URL that is not ASCII, but conversions from strings do not.
+    let target = HeaderValue::from_bytes(location.as_bytes()).unwrap_or(HeaderValue::from_static("/"));
     response.headers_mut().insert(LOCATION, target);
     for cookie in cookies {
         response.headers_mut().append(SET_COOKIE, cookie);
@@ -199,4 +200,15 @@ fn error_page(code: StatusCode, text: &str) -> Response {
     );
     let head = [(CONTENT_TYPE, "text/html; charset=utf-8"), (CACHE_CONTROL, "no-store")];
     (code, head, page).into_response()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn redirect_keeps_a_location_that_is_not_ascii() {
+        let url = "https://id.example.com/realms/zürich/auth";
+        assert_eq!(see_other(url, Vec::new()).headers()[LOCATION].as_bytes(), url.as_bytes());
+    }
 }
