@@ -24,6 +24,8 @@ const HASH_BATCH: usize = 512;
 /// The advice appended to findings about modified node data.
 const ADVICE: &str =
     "keep this directory as evidence, and restart the node with --rejoin to copy the data from the other nodes";
+const ONLY_KEYS: &str = "the keys in --known, because a data directory has no signatures (pass a witness folder, a full \
+     export or a watcher's state file)";
 
 /// Verifies the stored rows of each shard of `cluster`.
 pub fn check<R: Rows>(cluster: ClusterId, shards: &BTreeMap<ShardId, R>, known: &TrustedState) -> Result<Report> {
@@ -55,6 +57,9 @@ pub fn check<R: Rows>(cluster: ClusterId, shards: &BTreeMap<ShardId, R>, known: 
         clusters.extend(verifier.restored.iter().map(|statement| statement.cluster));
     }
     check_cluster_ids(&mut report, known, &clusters);
+    if known.history.has_keys() && known.history.checkpoints().next().is_none() {
+        report.add_unchecked(ONLY_KEYS);
+    }
     Ok(report)
 }
 

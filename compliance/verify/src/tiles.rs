@@ -1,12 +1,12 @@
 //! Verifies a witness directory, which has each shard's tiles and entry bundles in the C2SP tlog-tiles layout.
 
+use std::collections::BTreeSet;
 use std::fs;
 use std::path::{Path, PathBuf};
 
 use anyhow::{Context, Result};
-use hansard_domain::ClusterId;
 use hansard_domain::tree::{Frontier, Hash, leaf_hash};
-use hansard_evidence::{Checkpoint, Note, Tile, Verifier};
+use hansard_evidence::{Checkpoint, Note, Origin, Tile, Verifier};
 
 use super::copies::{RecordCopy, read_tile};
 use super::report::Report;
@@ -15,6 +15,8 @@ use super::trusted::{TrustedState, check_cluster_ids};
 /// How many directory levels below the given path are searched for logs, which are stored by cluster and shard.
 const MAX_DEPTH: usize = 3;
 const ADVICE: &str = "run the witness again with a new directory, and compare the two";
+const DIFFERENT: &str = "these entries differ from those signed earlier: the history was rewritten, unless a forced \
+     failover has lost the known entries. To tell which, verify an export with the same --known";
 
 /// Verifies all logs in a directory. Returns `None` if it has no logs.
 pub fn check(path: &Path, known: &TrustedState) -> Result<Option<Report>> {
@@ -23,11 +25,11 @@ pub fn check(path: &Path, known: &TrustedState) -> Result<Option<Report>> {
     if logs.is_empty() {
         return Ok(None);
     }
-    let mut report = Report { shards: logs.len(), ..Report::default() };
-    let mut clusters = Vec::new();
-    for log in logs {
-        clusters.push(check_log(&log, known, &mut report)?);
-    }
+    let mut report = Report::default();
+    let origins = logs.iter().map(|log| check_log(log, known, &mut report)).collect::<Result<Vec<_>>>()?;
+    // After a restore, a shard has one log for each cluster id.
+    report.shards = origins.iter().map(|origin| origin.shard).collect::<BTreeSet<_>>().len();
+    let clusters: Vec<_> = origins.iter().map(|origin| origin.cluster).collect();
     check_cluster_ids(&mut report, known, &clusters);
     Ok(Some(report))
 }
@@ -46,8 +48,8 @@ fn find_logs(path: &Path, depth: usize, logs: &mut Vec<PathBuf>) -> Result<()> {
     folders.iter().try_for_each(|folder| find_logs(folder, depth + 1, logs))
 }
 
-/// Verifies one log, and returns its cluster id.
-fn check_log(log: &Path, known: &TrustedState, report: &mut Report) -> Result<ClusterId> {
+/// Verifies one log, and returns its origin.
+fn check_log(log: &Path, known: &TrustedState, report: &mut Report) -> Result<Origin> {
     let read = |name: &str| {
         fs::read_to_string(log.join(name)).with_context(|| format!("cannot read {}", log.join(name).display()))
     };
@@ -73,7 +75,9 @@ fn check_log(log: &Path, known: &TrustedState, report: &mut Report) -> Result<Cl
             ),
         );
     }
-    let (mut tree, before) = (Frontier::default(), known.history.newest(&origin));
+    let (mut tree, newest) = (Frontier::default(), known.history.newest(&origin));
+    let (mut pending, mut contradicted) = (known.of_shard(origin.shard), Vec::new());
+    pending.retain(|before| before.origin == origin && (1..=size).contains(&before.size));
     for index in 0..size.div_ceil(256) {
         let tile = Tile { level: 0, index, width: (size - index * 256).min(256) };
         let (Some(hashes), Some(bundle)) =
@@ -83,7 +87,7 @@ fn check_log(log: &Path, known: &TrustedState, report: &mut Report) -> Result<Cl
                 &format!("entries from {} onwards", index * 256),
                 &format!("their tile or bundle is missing; {ADVICE}"),
             );
-            return Ok(origin.cluster);
+            return Ok(origin);
         };
         let (hashes, _) = hashes.as_chunks::<32>();
         let mut leaves: Vec<Hash> = hashes.iter().take(tile.width as usize).copied().collect();
@@ -93,15 +97,11 @@ fn check_log(log: &Path, known: &TrustedState, report: &mut Report) -> Result<Cl
                 &format!("the entry does not match its hash; {ADVICE}"),
             );
         }
-        if let Some(before) =
-            before.filter(|before| (tree.size() + 1..=tree.size() + tile.width).contains(&before.size))
-        {
+        while let Some(before) = pending.pop_if(|before| before.size <= tree.size() + leaves.len() as u64) {
             let later = leaves.split_off((before.size - tree.size()) as usize);
             tree.extend(&mut leaves);
             if tree.root() != before.root {
-                let what = "these entries differ from those signed earlier: the history was rewritten, unless a forced \
-                            failover has lost the known entries. To tell which, verify an export with the same --known";
-                add_finding(&format!("entries 0 to {}", before.size - 1), what);
+                contradicted.push(before);
             }
             leaves = later;
         }
@@ -113,7 +113,7 @@ fn check_log(log: &Path, known: &TrustedState, report: &mut Report) -> Result<Cl
             &format!("these entries do not match the signed checkpoint; {ADVICE}"),
         );
     }
-    if let Some(before) = before.filter(|before| before.size > size) {
+    if let Some(before) = newest.filter(|newest| newest.size > size) {
         let what = "this copy is outdated or truncated";
         report.unchecked.push(format!(
             "shard {}: {size} entries, {} fewer than in --known: {what}",
@@ -121,12 +121,21 @@ fn check_log(log: &Path, known: &TrustedState, report: &mut Report) -> Result<Cl
             before.size - size
         ));
     }
-    if report.findings.is_empty() && RecordCopy::of_witness(log)?.map_or(Ok(false), |copy| copy.has_restore())? {
+    let has_restore =
+        report.findings.is_empty() && RecordCopy::of_witness(log)?.map_or(Ok(false), |copy| copy.has_restore())?;
+    if has_restore {
         report.losses.insert(format!("a restore or failover of shard {} may have lost changes", origin.shard));
+    }
+    if let Some(first) = contradicted.first() {
+        let text = format!("shard {}, entries 0 to {}: {DIFFERENT}", origin.shard, first.size - 1);
+        // A witness has no content, so it cannot show which of the older checkpoints a failover has lost.
+        let may_be_lost = has_restore && newest.is_none_or(|newest| !contradicted.contains(&newest));
+        let list = if may_be_lost { &mut report.unchecked } else { &mut report.findings };
+        list.push(text);
     }
     report.entries += size;
     report.details.push(format!("shard {}: {size} entries, signed by {signed} of {} nodes", origin.shard, keys.len()));
-    Ok(origin.cluster)
+    Ok(origin)
 }
 
 /// Returns the position of the first leaf that is not the hash of its entry.

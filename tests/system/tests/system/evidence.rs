@@ -186,10 +186,18 @@ async fn witness_and_watcher_verify_new_checkpoints_against_stored_ones() {
     let verified = verify(&export, &[&witness]);
     assert!(verified.status.success(), "{}", output_text(&verified));
 
-    // Simulate a rollback of the cluster: the witness has a larger checkpoint.
     let shard = std::fs::read_dir(&witness).unwrap().next().unwrap().unwrap().path().join("0".repeat(32));
     let note = std::fs::read_to_string(shard.join("checkpoint")).unwrap();
     let size = note.lines().nth(1).unwrap();
+
+    // An older checkpoint contradicts the witness, although the newest one agrees with it.
+    let older = folders.path().join("older");
+    std::fs::write(&older, note.replacen(&format!("\n{size}\n"), "\n1\n", 1)).unwrap();
+    let found = verify(&witness, &[&older, &state]);
+    assert_eq!(found.status.code(), Some(3), "{}", output_text(&found));
+    assert!(output_text(&found).contains("entries 0 to 0: these entries differ"), "{}", output_text(&found));
+
+    // Simulate a rollback of the cluster: the witness has a larger checkpoint.
     std::fs::write(shard.join("checkpoint"), note.replacen(&format!("\n{size}\n"), &format!("\n9{size}\n"), 1))
         .unwrap();
     let mut command = worker(cluster, &["witness", "--once", "--patience-seconds", "1"]);
@@ -358,6 +366,11 @@ async fn verify_detects_tampering_in_a_stopped_nodes_folder() {
     cluster.stop();
     let intact = verify(&data, &[]);
     assert!(intact.status.success(), "{}", output_text(&intact));
+    for (known, is_compared) in [(&keys, false), (&export, true)] {
+        let text = output_text(&verify(&data, &[known]));
+        assert_eq!(text.contains("is complete and verified"), is_compared, "{text}");
+        assert_eq!(text.contains("Not checked: the keys in --known"), !is_compared, "{text}");
+    }
 
     let options = Options::new(&data, FreshIdentity { store: [0; 16], node: 0 });
     let store = Store::open_real(options, RocksOptions::default()).unwrap();

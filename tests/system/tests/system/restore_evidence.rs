@@ -8,7 +8,7 @@ use crate::{
     backup::{create, restore, run, start_from},
     evidence::{create_room, wait_for_signing_keys},
     harness::{Cluster, hansard},
-    record::export,
+    record::{export, worker},
     traffic::client,
 };
 
@@ -18,6 +18,8 @@ async fn earlier_evidence_reveals_what_a_restore_has_lost() {
     let folders = tempfile::tempdir().unwrap();
     let [store, before, after, of_room, of_bob] =
         ["backup", "before", "after", "room", "bob"].map(|name| folders.path().join(name));
+    let witnessed = folders.path().join("witness");
+    let witness = |cluster: &Cluster| run(worker(cluster, &["witness", "--once"]).arg("--folder").arg(&witnessed));
     let args = ["--nodes", "1", "--routers", "1", "--shards", "1"];
     let cluster = Cluster::start(&args);
     let (room, bob) = (create_room(&cluster, "plans"), client(&cluster, "bob").await.person());
@@ -27,6 +29,7 @@ async fn earlier_evidence_reveals_what_a_restore_has_lost() {
     // The restore loses all of Bob's entries in the shard.
     cluster.run("bob", 0, &["room", "create", "lost"]);
     assert!(export(&cluster, &before, &[]).status.success());
+    witness(&cluster).unwrap();
     drop(cluster);
 
     let mut cluster = start_from(&args, |node| drop(restore(&store, node, &[]).expect("restored")));
@@ -39,6 +42,7 @@ async fn earlier_evidence_reveals_what_a_restore_has_lost() {
     for (folder, flags) in [(&of_room, &["--rooms", &room][..]), (&of_bob, &["--person", &bob]), (&after, &[])] {
         assert!(export(&cluster, folder, flags).status.success());
     }
+    witness(&cluster).unwrap();
     cluster.stop();
 
     let verify = |path: &Path, flags: &[&str]| {
@@ -63,4 +67,6 @@ async fn earlier_evidence_reveals_what_a_restore_has_lost() {
         assert!(of_rooms.any(|line| line.contains("is not complete up to --until")), "{text}");
     }
     assert!(verify(&node, &until).unwrap().contains("Not checked: --until applies only to exports"));
+    let text = verify(&witnessed, &[]).expect("the witness has the logs of both clusters");
+    assert!(text.contains(" in 2 shards"), "{text}");
 }
