@@ -10,8 +10,9 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::{Duration, Instant};
 
-use hansard_domain::ShardId;
+use bytes::Bytes;
 use hansard_domain::archive::{Object, Page, PageRows, PageSource};
+use hansard_domain::{Key, ShardId, Table};
 use tokio::runtime::Handle;
 use tokio::sync::{Semaphore, watch};
 
@@ -38,7 +39,7 @@ pub(super) const FAILURE_MEMORY: Duration = Duration::from_secs(1);
 
 /// The memory that a cached page needs for its place in the cache, and for each row's place in its index.
 const PAGE_OVERHEAD_BYTES: usize = 512;
-const ROW_OVERHEAD_BYTES: usize = 96;
+const ROW_OVERHEAD_BYTES: usize = size_of::<(Table, Key, Bytes)>();
 
 type Hash = [u8; 32];
 
@@ -314,8 +315,13 @@ fn read_ahead_share(capacity_bytes: usize) -> usize {
     capacity_bytes / 8 * 3
 }
 
-fn memory(rows: &PageRows) -> usize {
-    PAGE_OVERHEAD_BYTES + rows.bytes().len() + rows.row_count() * ROW_OVERHEAD_BYTES
+pub(super) fn memory(rows: &PageRows) -> usize {
+    PAGE_OVERHEAD_BYTES + block_bytes(rows.bytes().len()) + block_bytes(rows.row_count() * ROW_OVERHEAD_BYTES)
+}
+
+/// Returns the memory that an allocation takes. The allocator has four block sizes between two powers of two.
+fn block_bytes(requested: usize) -> usize {
+    requested.next_multiple_of((requested.next_power_of_two() / 8).max(16))
 }
 
 struct Source {

@@ -102,6 +102,16 @@ async fn full_cache_drops_the_least_recently_used_page() {
     assert_eq!(cache.bytes(), 2 * measured.bytes());
 }
 
+// Promise resources-are-bounded.
+#[test]
+fn page_counts_as_the_block_that_it_occupies() {
+    let id = PageId { kind: PageKind::Record, last: 0 }.encode();
+    // The length of the value is 65,536, as a varint.
+    let parts: [&[u8]; 6] = [&[1], &id, &[0, Table::Record as u8], &[0; 8], &[0x80, 0x80, 4], &[b'x'; 64 << 10]];
+    let large = PageRows::decode(parts.concat().into()).unwrap();
+    assert_eq!(cache::memory(&large) >> 10, 80);
+}
+
 #[tokio::test(start_paused = true)]
 async fn failed_fetch_is_repeated_only_after_a_delay() {
     let (cache, store) = cache(1 << 20);
