@@ -156,7 +156,10 @@ async fn node_with_nearly_full_disk_gives_up_leadership() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 4)]
 async fn restarted_node_leads_only_after_leadership_delay() {
-    let mut cluster = Cluster::start(3).await;
+    // The delay applies to transfers. The node could still win an election, so a busy machine must not cause one.
+    let (heartbeat, election) = (Duration::from_secs(1), Duration::from_secs(3));
+    let mut cluster =
+        Cluster::start_with(3, |config| (config.heartbeat, config.election) = (heartbeat, election)).await;
     let router = Router::new(&cluster);
     let (address, id, delay) = (cluster.address(0), cluster.id(1), Duration::from_secs(12));
     cluster.nodes[1].take().unwrap().shutdown().await;
