@@ -91,7 +91,6 @@ pub(crate) async fn run(args: NodeArgs) -> Result<Exit> {
     }
     let _telemetry = telemetry::init(&telemetry, "hansard-node", &config.name)?;
     panics::abort_on_panic();
-    hansard_os::memory::use_small_pages();
     #[cfg(target_env = "gnu")]
     hansard_allocator::trim_periodically(Duration::from_secs(10))
         .context("cannot start a thread. Raise the limit on processes (`ulimit -u`, or the container's PID limit)")?;

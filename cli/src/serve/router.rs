@@ -54,7 +54,6 @@ pub(crate) async fn run(args: RouterArgs) -> Result<Exit> {
     }
     let _telemetry = telemetry::init(&telemetry, "hansard-router", &config.name)?;
     panics::abort_on_panic();
-    hansard_os::memory::use_small_pages();
     let name = config.name.clone();
     let (version, descriptors) = (env!("CARGO_PKG_VERSION"), descriptors::raise());
     let settings = settings::log_line(&settings)?;
