@@ -108,7 +108,7 @@ kubectl_and_helm() {
     rm -r package ./*.tgz
 }
 
-# Prints the packages, and their dependencies that are not installed.
+# Prints the packages, and their dependencies that are missing or too old on this machine.
 with_missing() { # packages
     {
         printf '%s\n' "$@"
@@ -167,7 +167,8 @@ fetch() { # tool: downloads it into the current folder
     # From Debian 13 on, promtool is a separate package.
     prometheus) from_debian prometheus && { [ -x usr/bin/promtool ] || from_debian promtool; } ;;
     alertmanager) from_debian prometheus-alertmanager ;;
-    slapd) from_debian slapd ldap-utils libodbc2 libltdl7 libwrap0 ;;
+    # shellcheck disable=SC2046
+    slapd) from_debian $(with_missing slapd ldap-utils) ;;
     # shellcheck disable=SC2046
     samba) from_debian $(with_missing samba-ad-dc samba-ad-provision) ;;
     scanners) scanners ;;
