@@ -10,6 +10,8 @@ use anyhow::{Context, Result, bail, ensure};
 use hansard_domain::{Rows, Table};
 use hansard_storage::{FreshIdentity, Options, RocksOptions, ShardStore, Store};
 
+use crate::host::shell;
+
 /// The exit code for data that cannot be opened. It differs from those that Rust and the shell use.
 const REFUSED: u8 = 40;
 /// The time allowed for opening and reading the data.
@@ -105,7 +107,7 @@ fn rows(shard: &ShardStore) -> Result<u64> {
 /// # Errors
 /// Fails if the process hangs, or exits in a way that a node must not.
 pub(crate) fn inspect_in_subprocess(data: &Path) -> Result<Inspection> {
-    let output = run(Command::new(std::env::current_exe()?).arg("inspect").arg("--data").arg(data))?;
+    let output = run(shell::command(std::env::current_exe()?).arg("inspect").arg("--data").arg(data))?;
     let stderr = String::from_utf8_lossy(&output.stderr).trim().to_owned();
     match output.status.code() {
         Some(0) => parse(&String::from_utf8_lossy(&output.stdout)).map(Inspection::Complete),

@@ -3,15 +3,14 @@
 //! room](crate::expiring) may be erased, and the checker reports any other missing text. Backups run throughout, and
 //! the last one must contain the complete audit log.
 
-use std::process::Command;
 use std::time::Duration;
 
 use anyhow::{Context, Result, ensure};
 use hansard_client::v1::retention::Of;
 use hansard_client::v1::{Extent, PlaceHoldRequest, Retention, SaveCaseRequest, SetRetentionRequest};
 
-use crate::host::network;
 use crate::host::process::Process;
+use crate::host::{network, shell};
 use crate::load::connect;
 use crate::rig::Rig;
 use crate::slot::{PORTS, listen_address};
@@ -74,7 +73,7 @@ impl RetentionWorkload {
 }
 
 fn backup(rig: &Rig, what: &str, more: &[&str]) -> Result<()> {
-    let mut command = Command::new("timeout");
+    let mut command = shell::command("timeout");
     command
         .arg(BACKUP_TIMEOUT.as_secs().to_string())
         .args([&rig.hansard, "backup", what, "--store"])

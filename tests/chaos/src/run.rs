@@ -1,8 +1,7 @@
 //! Drives a run from setup to the verdict.
 
 use std::collections::BTreeSet;
-use std::os::unix::process::CommandExt;
-use std::process::{Command, ExitCode};
+use std::process::ExitCode;
 use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 use std::time::{Duration, Instant, SystemTime, UNIX_EPOCH};
 
@@ -16,7 +15,7 @@ use crate::drill::drill;
 use crate::expiring::Expiring;
 use crate::files::Files;
 use crate::host::clean::clean;
-use crate::host::network;
+use crate::host::{network, shell};
 use crate::load::{Load, Seat};
 use crate::progress::{Placement, converged_placement};
 use crate::retention::RetentionWorkload;
@@ -215,9 +214,9 @@ fn dump(rig: &Rig, nodes: &[&Slot]) -> Result<()> {
     let work = &|| -> Result<()> {
         while let Some(slot) = nodes.get(next.fetch_add(1, Ordering::SeqCst)) {
             ensure!(!rig.is_aborted(), "interrupted");
-            let mut dump = Command::new(&program);
+            let mut dump = shell::command(&program);
             dump.args(["dump", "--name", &slot.name, "--data"]).arg(slot.data()).arg("--out").arg(&rig.paths.histories);
-            ensure!(dump.process_group(0).status()?.success(), "{} could not be dumped", slot.name);
+            ensure!(dump.status()?.success(), "{} could not be dumped", slot.name);
         }
         ensure!(!rig.is_aborted(), "interrupted");
         Ok(())

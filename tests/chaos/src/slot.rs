@@ -1,8 +1,7 @@
 //! A slot for a node: its address, filesystem, control groups and process.
 
-use std::os::unix::process::CommandExt;
 use std::path::PathBuf;
-use std::process::{Command, Stdio};
+use std::process::Stdio;
 use std::sync::Mutex;
 use std::time::Duration;
 
@@ -11,6 +10,7 @@ use anyhow::{Context, Result};
 use crate::host::cgroup::Cgroup;
 use crate::host::network::{self, SITES};
 use crate::host::process::Process;
+use crate::host::shell;
 use crate::host::volume::Volume;
 use crate::rig::{INITIAL_NODES, Paths};
 
@@ -124,9 +124,7 @@ impl Slot {
         let joins: String =
             self.cgroup.entries().iter().map(|entry| format!("echo $$ > {} && ", entry.display())).collect();
         let write = format!("{joins}exec dd if=/dev/zero of={} {operands}", file.display());
-        let mut command = Command::new("sh");
-        command.args(["-c", &write]).stderr(Stdio::null()).process_group(0);
-        let status = command.status()?;
+        let status = shell::command("sh").args(["-c", &write]).stderr(Stdio::null()).status()?;
         match std::fs::remove_file(file) {
             Err(error) if error.kind() != std::io::ErrorKind::NotFound => Err(error.into()),
             _ => Ok(status.success()),

@@ -4,12 +4,14 @@ use std::collections::BTreeMap;
 use std::fs::File;
 use std::io::{Read, Seek, SeekFrom};
 use std::path::PathBuf;
-use std::process::{Child, Command, ExitStatus, Stdio};
+use std::process::{Child, ExitStatus, Stdio};
 use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
 
 use anyhow::{Context, Result, bail};
 use rustix::process::{Pid, Signal, kill_process};
+
+use super::shell;
 
 /// A restartable server process.
 #[derive(Debug)]
@@ -45,15 +47,13 @@ impl Process {
         }
         let joins: String = self.cgroups.iter().map(|file| format!("echo $$ > {} && ", file.display())).collect();
         let log = File::options().create(true).append(true).open(&self.log)?;
-        let mut command = Command::new("nsenter");
+        let mut command = shell::command("nsenter");
         command.arg(format!("--net=/run/netns/{}", self.namespace)).args(["sh", "-c"]);
         // Each program `exec`s the next, so that the process id stays the same.
         command.arg(format!("{joins}exec env \"$@\"")).arg("sh");
         let environment = self.environment.lock().unwrap_or_else(PoisonError::into_inner).clone();
         command.args(environment.iter().map(|(name, value)| format!("{name}={value}")));
         command.args(&self.command).stdin(Stdio::piped()).stdout(log.try_clone()?).stderr(log);
-        // Only the harness receives Ctrl-C, and then shuts everything down in order.
-        std::os::unix::process::CommandExt::process_group(&mut command, 0);
         *child = Some(command.spawn().context("starting a process in its namespace")?);
         Ok(())
     }

@@ -2,14 +2,13 @@
 
 use std::fs::File;
 use std::os::unix::fs::MetadataExt;
-use std::os::unix::process::CommandExt;
 use std::path::{Path, PathBuf};
-use std::process::{Command, Stdio};
+use std::process::Stdio;
 use std::time::{Duration, Instant};
 
 use anyhow::{Context, Result, ensure};
 
-use super::shell::sh;
+use super::shell::{command, sh};
 use super::sys;
 
 /// The size of the sparse image. It fits a gigabyte of log, the state, and the reserve below which a node refuses
@@ -121,8 +120,7 @@ impl Volume {
     fn check(&self, how: &str) -> Result<bool> {
         // Exit status 1 means that errors were corrected, which is expected.
         let script = format!("e2fsck {how} {} || test $? -le 1", self.image.display());
-        let mut check = Command::new("sh");
-        Ok(check.args(["-c", &script]).stdout(Stdio::null()).process_group(0).status()?.success())
+        Ok(command("sh").args(["-c", &script]).stdout(Stdio::null()).status()?.success())
     }
 
     /// Returns `major:minor` of the underlying device.
