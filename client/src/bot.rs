@@ -23,7 +23,7 @@ use tokio::{
     time::sleep,
 };
 
-use crate::{Client, ClientError, Draft, Item, RequestId, Start, requests::REQUEST_REUSED};
+use crate::{Client, ClientError, Draft, Item, RequestId, Start};
 
 /// The pauses between a handler's attempts at one message. They are short, because the room waits meanwhile.
 const HANDLER_PAUSES: [Duration; 2] = [Duration::from_millis(200), Duration::from_secs(1)];
@@ -33,6 +33,8 @@ const RETRY_PAUSE: Duration = Duration::from_secs(1);
 const POLL_INTERVAL: Duration = Duration::from_secs(15);
 /// The largest page that the server returns.
 const PAGE_SIZE: i32 = 1_000;
+/// The error reason for a request id that was already used for a different request.
+const REQUEST_REUSED: &str = "REQUEST_REUSED";
 
 /// The error that a bot's handler returns.
 pub type HandlerError = Box<dyn Error + Send + Sync>;

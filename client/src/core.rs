@@ -359,7 +359,7 @@ impl Core {
         let AckFrame { request, room, seq, time } = *ack;
         let key = Key::Frame(RequestId::from_bytes(request.as_bytes()));
         let response = ServerResponse::Ack { room: room.to_owned(), seq, time: Some(time), provisional: false };
-        self.lock().requests.settle(key, response);
+        self.lock().settle(key, response);
     }
 
     /// Handles a frame from the server. Returns an action if the driver must end the session.
@@ -368,7 +368,7 @@ impl Core {
         let mut state = self.lock();
         match frame {
             Frame::Ack(Ack { request_id, room, seq, time, provisional, .. }) => match request_id.parse::<RequestId>() {
-                Ok(id) => state.requests.settle(Key::Frame(id), ServerResponse::Ack { room, seq, time, provisional }),
+                Ok(id) => state.settle(Key::Frame(id), ServerResponse::Ack { room, seq, time, provisional }),
                 Err(_) => return Some(Control::ProtocolViolation("received an ack without a request id")),
             },
             Frame::Refusal(refusal) => {
@@ -448,6 +448,12 @@ impl State {
         self.retries.insert((Instant::now() + delay, self.retries_made), retry);
     }
 
+    fn settle(&mut self, key: Key, response: ServerResponse) {
+        if let Some(delay) = self.requests.settle(key, response) {
+            self.retry_in(delay, Retry::Request(key));
+        }
+    }
+
     fn fail(&mut self, key: Key, error: Status) {
         if let Some(delay) = self.requests.fail(key, error) {
             self.retry_in(delay, Retry::Request(key));
@@ -457,7 +463,7 @@ impl State {
     fn reply(&mut self, id: u64, outcome: Option<reply::Outcome>) {
         let key = Key::Call(id);
         match outcome {
-            Some(reply::Outcome::Body(body)) => self.requests.settle(key, ServerResponse::Reply(body)),
+            Some(reply::Outcome::Body(body)) => self.settle(key, ServerResponse::Reply(body)),
             Some(reply::Outcome::Status(status)) => self.fail(key, status),
             None => self.requests.reject(key, ClientError::Protocol("received a reply without an outcome".into())),
         }

@@ -15,10 +15,6 @@ use crate::{
     error::{Detail, is_retryable},
 };
 
-/// The server's error reason for a request id that is reused for a different request
-/// (`docs/integrate/protocol-reference.md`).
-pub(crate) const REQUEST_REUSED: &str = "REQUEST_REUSED";
-
 /// The largest frame that a router accepts. It ends a session that sends a larger one, so resending such a frame would
 /// disrupt all other requests.
 const MAX_FRAME_BYTES: usize = 64 << 10;
@@ -69,8 +65,8 @@ struct Abandoned {
 pub(crate) struct Requests {
     pending: HashMap<Key, Pending>,
     /// Abandoned frames whose responses are still expected. A response carries only the request id, so a late one could
-    /// be mistaken for the response to another request. The id stays reserved until all responses arrive or the session
-    /// ends. Bounded by the router's in-flight limit per session.
+    /// be mistaken for the response to another request. A different request with that id is held back until all
+    /// responses arrive or the session ends. Bounded by the router's in-flight limit per session.
     abandoned: HashMap<Key, Abandoned>,
     next_order: u64,
     /// A lower bound on the deadlines of all pending requests.
@@ -78,8 +74,7 @@ pub(crate) struct Requests {
 }
 
 impl Requests {
-    /// Tracks a request until it is settled or abandoned. Fails if it is too large, or if its id is already in flight
-    /// or still reserved for a different request.
+    /// Tracks a request until it is settled or abandoned. Fails if it is too large, or if its id is already in flight.
     pub(crate) fn insert(
         &mut self,
         key: Key,
@@ -94,9 +89,8 @@ impl Requests {
             return Err(ClientError::Invalid("a request with this id is already in flight".into()));
         };
         let expected = match self.abandoned.entry(key) {
-            Entry::Vacant(_) => 0,
             Entry::Occupied(abandoned) if abandoned.get().frame == frame => abandoned.remove().responses,
-            Entry::Occupied(_) => return Err(reused()),
+            _ => 0,
         };
         let (reply, response) = oneshot::channel();
         self.next_order += 1;
@@ -123,25 +117,28 @@ impl Requests {
         }
     }
 
-    /// Counts a response, and removes and returns the pending request that it settles, if any.
-    fn take_pending(&mut self, key: Key) -> Option<Pending> {
-        if let Some(mut pending) = self.pending.remove(&key) {
-            pending.expected = pending.expected.saturating_sub(1);
-            track_abandoned(&mut self.abandoned, key, &pending);
-            return Some(pending);
+    /// Counts a response to an abandoned frame. After the last one, a request that was held back must be sent.
+    fn discard_response(&mut self, key: Key) -> Option<Duration> {
+        let Entry::Occupied(mut abandoned) = self.abandoned.entry(key) else { return None };
+        abandoned.get_mut().responses -= 1;
+        if abandoned.get().responses > 0 {
+            return None;
         }
-        if let Entry::Occupied(mut abandoned) = self.abandoned.entry(key) {
-            abandoned.get_mut().responses -= 1;
-            if abandoned.get().responses == 0 {
-                abandoned.remove();
-            }
-        }
-        None
+        abandoned.remove();
+        self.pending.contains_key(&key).then_some(Duration::ZERO)
     }
 
-    /// Counts an attempt and returns the frame to send, if the request is still pending.
+    /// Counts a response, and removes and returns the pending request that it settles, if any.
+    fn take_pending(&mut self, key: Key) -> Option<Pending> {
+        let mut pending = self.pending.remove(&key)?;
+        pending.expected = pending.expected.saturating_sub(1);
+        track_abandoned(&mut self.abandoned, key, &pending);
+        Some(pending)
+    }
+
+    /// Counts an attempt and returns the frame to send, if the request is still pending and is not held back.
     pub(crate) fn next_attempt(&mut self, key: Key) -> Option<Bytes> {
-        let pending = self.pending.get_mut(&key)?;
+        let pending = self.pending.get_mut(&key).filter(|_| !self.abandoned.contains_key(&key))?;
         pending.attempts += 1;
         pending.expected += 1;
         Some(pending.frame.clone())
@@ -170,15 +167,21 @@ impl Requests {
         self.due
     }
 
-    /// Completes a request with its response. Drops the response if the request was abandoned.
-    pub(crate) fn settle(&mut self, key: Key, response: ServerResponse) {
-        if let Some(pending) = self.take_pending(key) {
-            let _ = pending.reply.send(Ok((response, pending.attempts)));
+    /// Completes a request with its response. Returns a delay if a request with this key should be sent after it.
+    pub(crate) fn settle(&mut self, key: Key, response: ServerResponse) -> Option<Duration> {
+        if self.abandoned.contains_key(&key) {
+            return self.discard_response(key);
         }
+        let pending = self.take_pending(key)?;
+        let _ = pending.reply.send(Ok((response, pending.attempts)));
+        None
     }
 
-    /// Handles an error from the server. Returns the retry delay if the request should be retried.
+    /// Handles an error from the server. Returns a delay if a request with this key should be sent after it.
     pub(crate) fn fail(&mut self, key: Key, error: Status) -> Option<Duration> {
+        if self.abandoned.contains_key(&key) {
+            return self.discard_response(key);
+        }
         // A partition may last for hours. Sends wait for it to end, but a call fails at once on its first attempt.
         let is_first_call =
             matches!(key, Key::Call(_)) && self.pending.get(&key).is_some_and(|call| call.attempts == 1);
@@ -252,12 +255,6 @@ fn track_abandoned(abandoned: &mut HashMap<Key, Abandoned>, key: Key, pending: &
     }
 }
 
-/// Returns a local refusal with the server's reason for a reused request id.
-fn reused() -> ClientError {
-    let message = "this request id was just used for a different request; nothing was sent, so use a new id";
-    ClientError::Refused(Box::new(Detail::local(REQUEST_REUSED, message)))
-}
-
 fn too_large(bytes: usize) -> ClientError {
     let message = format!("the request has {bytes} bytes, but the limit is {MAX_FRAME_BYTES}; nothing was sent");
     let detail = Detail::local(reason::FRAME_TOO_LARGE, message);
@@ -279,7 +276,7 @@ fn expired(key: Key, pending: Pending) -> (oneshot::Sender<Outcome>, ClientError
         // Whatever the latest attempt returned, an earlier attempt may still be in progress.
         Some(status) => ClientError::Unknown { detail: Box::new(Detail::from_status(&status)), request_id },
         None if pending.attempts == 0 => {
-            unknown("NOT_SENT", "no session was established before the deadline", request_id)
+            unknown("NOT_SENT", "no router could take the request before the deadline", request_id)
         }
         None => unknown("DEADLINE_EXCEEDED", "no response before the deadline", request_id),
     };
@@ -342,7 +339,7 @@ mod tests {
         assert!(is_unknown(Some("ab"), &|requests, _| requests.offline(), "TOO_MANY_TODAY"));
         assert!(!is_unknown(Some("ab"), &throttled, "TOO_MANY_TODAY"), "the earlier attempt had no effect");
         assert!(!is_unknown(Some("ab"), &timed_out, "NOT_MEMBER"), "the shard stores this refusal");
-        assert!(!is_unknown(Some("ab"), &timed_out, REQUEST_REUSED));
+        assert!(!is_unknown(Some("ab"), &timed_out, "REQUEST_REUSED"));
         assert!(!is_unknown(None, &timed_out, "LEVEL_TOO_LOW"), "a read changes nothing");
     }
 
@@ -362,32 +359,56 @@ mod tests {
         assert!(matches!(repeated.try_recv(), Ok(Err(ClientError::Unknown { .. }))));
     }
 
+    fn ack(seq: u64) -> ServerResponse {
+        ServerResponse::Ack { room: "r".to_owned(), seq, time: None, provisional: false }
+    }
+
+    fn insert_text(requests: &mut Requests, id: Key, text: &'static str) -> oneshot::Receiver<Outcome> {
+        requests.insert(id, Bytes::from_static(text.as_bytes()), None, Instant::now()).expect("the id is not in flight")
+    }
+
     /// A send is abandoned and retried, and the response to the first attempt acks the retry.
-    #[tokio::test]
-    async fn late_response_does_not_settle_another_request_with_same_id() {
-        let (mut requests, id, now) = (Requests::default(), Key::Frame(RequestId::fresh()), Instant::now());
-        let ack = || ServerResponse::Ack { room: "r".to_owned(), seq: 16, time: None, provisional: false };
-        let submit = |requests: &mut Requests, text: &'static str| {
-            let response = requests.insert(id, Bytes::from_static(text.as_bytes()), None, now)?;
-            requests.next_attempt(id).expect("the request is pending");
-            Ok::<_, ClientError>(response)
-        };
-        let timed_out = submit(&mut requests, "one").expect("the id is unused");
-        requests.register_deadline(now);
-        requests.expire_due(now);
-        assert!(timed_out.await.expect("the caller is notified").is_err());
-        let again = submit(&mut requests, "one").expect("an identical request may be retried");
-        requests.settle(id, ack());
-        assert!(again.await.expect("the caller is notified").is_ok());
-        let refused = submit(&mut requests, "another").expect_err("a response is still expected");
-        assert_eq!(refused.reason(), Some(REQUEST_REUSED));
-        requests.settle(id, ack());
-        let mut another = submit(&mut requests, "another").expect("all responses have arrived");
-        assert!(another.try_recv().is_err(), "no earlier response settled the new request");
+    #[test]
+    fn late_response_does_not_settle_another_request_with_same_id() {
+        let (mut requests, id) = (Requests::default(), Key::Frame(RequestId::fresh()));
+        drop(insert_text(&mut requests, id, "one"));
+        requests.next_attempt(id).expect("the id is unused");
         requests.forget(id);
-        assert!(submit(&mut requests, "a third").is_err());
+        let mut again = insert_text(&mut requests, id, "one");
+        requests.next_attempt(id).expect("an identical request is sent at once");
+        assert_eq!(requests.settle(id, ack(16)), None);
+        assert!(matches!(again.try_recv(), Ok(Ok(_))));
+
+        let mut another = insert_text(&mut requests, id, "another");
+        assert_eq!(requests.next_attempt(id), None, "a response is still expected");
+        assert_eq!(requests.settle(id, ack(16)), Some(Duration::ZERO));
+        assert!(another.try_recv().is_err(), "no earlier response settled the new request");
+        assert_eq!(requests.next_attempt(id).as_deref(), Some(b"another".as_slice()));
+
+        requests.forget(id);
+        drop(insert_text(&mut requests, id, "a third"));
+        assert_eq!(requests.next_attempt(id), None);
         requests.offline();
-        assert!(submit(&mut requests, "a third").is_ok(), "a new session releases the id");
+        assert!(requests.next_attempt(id).is_some(), "a new session releases the id");
+    }
+
+    /// Only the server knows which of two requests with one id is the original.
+    #[test]
+    fn retry_is_acked_after_its_id_was_misused() {
+        let (mut requests, id) = (Requests::default(), Key::Frame(RequestId::fresh()));
+        for _ in 0..2 {
+            drop(insert_text(&mut requests, id, "misuse"));
+            requests.next_attempt(id).expect("the request is pending");
+            requests.forget(id);
+        }
+        let mut retry = insert_text(&mut requests, id, "original");
+        assert_eq!(requests.fail(id, status::unknown_outcome("no leader")), None);
+        assert_eq!(requests.next_attempt(id), None);
+        let reused = status::new(Code::AlreadyExists, "REQUEST_REUSED", "no");
+        assert_eq!(requests.fail(id, reused), Some(Duration::ZERO));
+        assert_eq!(requests.next_attempt(id).as_deref(), Some(b"original".as_slice()));
+        requests.settle(id, ack(3));
+        assert!(matches!(retry.try_recv(), Ok(Ok((ServerResponse::Ack { seq: 3, .. }, 1)))));
     }
 
     #[tokio::test]
