@@ -17,6 +17,7 @@ mod succession;
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
+use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 
 use futures_util::future::BoxFuture;
@@ -77,6 +78,8 @@ pub(super) struct Inner {
     pub(super) pages: Pages,
     freshness: Freshness,
     admission: Admission,
+    /// The index after the last log entry whose purge was requested.
+    purge_requested_before: AtomicU64,
     /// See [`Replica::quiesce`].
     pub(super) gate: Arc<RwLock<()>>,
 }
@@ -143,6 +146,7 @@ impl Replica {
                 readers,
                 freshness: Freshness::new(clock),
                 admission,
+                purge_requested_before: AtomicU64::new(0),
                 gate: Arc::default(),
             }),
         }
@@ -367,10 +371,14 @@ impl Replica {
     }
 
     /// Purges the log up to `index`. If no snapshot covers it yet, triggers one instead, and a later check purges.
+    ///
+    /// A leader postpones a purge while it sends those entries. If it steps down meanwhile, openraft neither runs that
+    /// purge nor accepts it again. A newer snapshot resumes it, so a follower answers a repeated request with one.
     pub(super) async fn purge_log_to(&self, index: u64) {
         let group = &self.inner.group;
         let snapshot = group.data_metrics().borrow_watched().snapshot;
-        let done = if snapshot.is_some_and(|snapshot| snapshot.index >= index) {
+        let is_new = || self.inner.purge_requested_before.fetch_max(index + 1, Ordering::Relaxed) <= index;
+        let done = if snapshot.is_some_and(|snapshot| snapshot.index >= index) && (is_new() || self.is_leader()) {
             group.trigger().purge_log(index).await
         } else {
             group.trigger().snapshot().await
