@@ -1,9 +1,10 @@
 //! The end of a run: repairs, turning archiving off, and the deadline of erasures.
 
-use std::collections::BTreeSet;
+use std::{collections::BTreeSet, sync::atomic::Ordering};
 
 use anyhow::Result;
 use hansard_domain::meta::ShardPlace;
+use hansard_storage::Store;
 use rand::RngExt;
 
 use super::{
@@ -40,7 +41,11 @@ pub(crate) fn finish(run: &mut Run<'_>) -> Result<()> {
     let erased = run.history.with(|inner| [inner.erasures.texts(), inner.content.erased_texts()].concat());
     let discarded = invariants::keys_discarded(stores, &erased, &run.evidence()?, &run.supervisor, &run.findings)?;
     run.archive.iter_mut().for_each(|archive| archive.discarded_keys = discarded);
-    Ok(())
+    // A stalled scrub leaves a key behind only by chance.
+    run.until("no node's removal of erased data is overdue", LIVENESS, |run| {
+        let is_in_time = |store: &Store| store.stats().erasure_age_s.load(Ordering::Relaxed) < FORGET_WITHIN.as_secs();
+        Ok(run.supervisor.stores().iter().all(|(_, store)| is_in_time(store)))
+    })
 }
 
 /// Returns the objects with live pages. It ignores replicas that have moved away, which keep their pages for a while.
