@@ -67,7 +67,8 @@ from_pypi() { # packages
         echo "tools.sh: python3 has no venv; install it with: apt-get install --no-install-recommends python3-venv" >&2
         return 1
     }
-    bin/pip install --quiet --disable-pip-version-check "$@"
+    # Python compiles the few modules that a tool imports when it first runs.
+    bin/pip install --quiet --disable-pip-version-check --no-compile "$@"
 }
 
 from_npm() { # packages
