@@ -20,6 +20,7 @@ import random
 import signal
 import subprocess
 import sys
+import time
 
 from runner import jobs, needs, nightly, process, report, rust, scratch, table
 from runner.jobs import Job, Result
@@ -98,9 +99,16 @@ def plan_for(names: list[str], stages: list[Stage], suites: list[Suite]) -> Plan
     return [known[name] for name in names]
 
 
-def run_nightly(suites: list[Suite], requested: str = "", seed: str = "") -> list[Result]:
+def nightly_plan(part: str, stages: list[Stage], suites: list[Suite]) -> Plan:
+    """Returns the stages of a nightly part. Its suites that have no stage run last, one at a time."""
+    plan = plan_for([stage.name for stage in stages if stage.nightly == part], stages, suites)
+    others = [suite for suite in suites if suite.nightly == part]
+    return [*plan, (Stage(part), others)] if others else plan
+
+
+def run_nightly(stages: list[Stage], suites: list[Suite], requested: str = "", seed: str = "") -> list[Result]:
     """Runs nightly parts, and records each when it ends."""
-    names = list(dict.fromkeys(suite.nightly for suite in suites if suite.nightly))
+    names = [name for name in dict.fromkeys([stage.nightly for stage in stages] + [suite.nightly for suite in suites]) if name]
     if requested not in ("", "all", *names):
         sys.exit(f"There is no nightly part {requested!r}. Choose from: all, {', '.join(names)}")
     if seed and not (seed.isdecimal() and int(seed) < SEED_LIMIT):
@@ -110,9 +118,10 @@ def run_nightly(suites: list[Suite], requested: str = "", seed: str = "") -> lis
     commit = subprocess.check_output(["git", "rev-parse", "--short=7", "HEAD"], cwd=table.ROOT, text=True).strip()
     results = []
     for part in parts if requested == "all" else [requested or parts[0]]:
-        members = [suite for suite in suites if suite.nightly == part]
-        part_results = build_and_run([(Stage(f"{part}, seed {seed}"), members)], suites)
-        nightly.record(nightly.FILE, part, commit, seed, part_results)
+        print(f"== nightly part {part}, seed {seed}", flush=True)
+        start = time.monotonic()
+        part_results = build_and_run(nightly_plan(part, stages, suites), suites)
+        nightly.record(nightly.FILE, part, commit, seed, time.monotonic() - start, part_results)
         results += part_results
     return results
 
@@ -123,7 +132,7 @@ def main() -> int:
     for name in ("MAKEFLAGS", "SEED", "WITH"):
         os.environ.pop(name, None)
     match sys.argv[1:]:
-        case ["make", *targets] if targets and set(targets) <= {stage.make for stage in stages}:
+        case ["make", *targets] if targets and set(targets) <= {stage.make for stage in stages if stage.make}:
             if "faults" in targets and os.geteuid():
                 sys.exit("The fault suites need root for network namespaces, mounts and control groups.")
             names = [stage.name for stage in stages if stage.make in targets]
@@ -141,7 +150,7 @@ def main() -> int:
             print(*(test for program in rust.programs(rust.BUILD_ALL) for test in program.tests), sep="\n")
             return 0
         case ["nightly", *options] if len(options) <= 2:
-            results = run_nightly(suites, *options)
+            results = run_nightly(stages, suites, *options)
         case _:
             sys.exit(__doc__)
     report.write_timings(jobs.LOGS / "timings.tsv", results)

@@ -150,17 +150,26 @@ class Nightly(RunnerCase):
     def test_failed_part_is_recorded_and_runs_first(self):
         path = self.folder / "nightly.tsv"
         path.touch()
-        nightly.record(path, "green", "abc", "1", self.shell("true"))
-        nightly.record(path, "red part", "abc", "7", self.shell("echo FAILED: seed 7001; exit 1"))
+        nightly.record(path, "green", "abc", "1", 60, self.shell("true"))
+        nightly.record(path, "red part", "abc", "7", 60, self.shell("echo FAILED: seed 7001; exit 1"))
         rows = nightly.read(path)
         self.assertEqual(rows["red part"]["failures"], "seed 7001")
         self.assertEqual(rows["red part"]["repeat"], "make nightly PART='red part' SEED=7")
         self.assertEqual(nightly.by_urgency(["green", "new", "red part"], rows), ["red part", "new", "green"])
 
+    def test_part_runs_its_stages_and_then_its_other_suites(self):
+        stages = [Stage("quick", make="test"), Stage("slow", nightly="part", jobs=2)]
+        quick, slow = Suite("a", stage="quick"), Suite("b", stage="slow")
+        other, foreign = Suite("c", nightly="part"), Suite("d", nightly="another part")
+        self.assertEqual(
+            suites.nightly_plan("part", stages, [other, foreign, quick, slow]), [(stages[1], [slow]), (Stage("part"), [other])]
+        )
+        self.assertEqual(suites.nightly_plan("part", stages, [quick, slow]), [(stages[1], [slow])])
+
     def test_skipped_tests_are_recorded(self):
         path = self.folder / "nightly.tsv"
         path.touch()
-        nightly.record(path, "part", "abc", "1", self.shell("true") + self.shell("echo SKIPPED: no browser"))
+        nightly.record(path, "part", "abc", "1", 60, self.shell("true") + self.shell("echo SKIPPED: no browser"))
         self.assertEqual(nightly.read(path)["part"]["result"], "passed, 1 skipped")
 
 
@@ -189,6 +198,10 @@ class Table(unittest.TestCase):
 
     def test_every_rust_test_has_a_suite(self):
         self.assertIn("", [prefix for suite in table.load()[1] for prefix in suite.tests])
+
+    def test_every_stage_has_either_a_make_target_or_a_nightly_part(self):
+        for stage in table.load()[0]:
+            self.assertNotEqual(bool(stage.make), bool(stage.nightly), stage.name)
 
     def test_suites_of_stages_draw_no_random_seed(self):
         for suite in table.load()[1]:

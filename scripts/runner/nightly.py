@@ -30,7 +30,7 @@ def by_urgency(parts: list[str], rows: dict[str, Row]) -> list[str]:
     return sorted(parts, key=key)
 
 
-def record(path: pathlib.Path, part: str, commit: str, seed: str, results: list[Result]) -> None:
+def record(path: pathlib.Path, part: str, commit: str, seed: str, seconds: float, results: list[Result]) -> None:
     """Replaces the row of a part."""
     failures = [test.name for result in results for test in result.failures]
     flaky = [test.name for result in results for test in result.tests if test.state == "flaky"]
@@ -40,7 +40,7 @@ def record(path: pathlib.Path, part: str, commit: str, seed: str, results: list[
         "part": part,
         "commit": commit,
         "when": datetime.datetime.now(datetime.UTC).strftime("%Y-%m-%d %H:%M"),
-        "minutes": f"{sum(result.seconds for result in results) / 60:.0f}",
+        "minutes": f"{seconds / 60:.0f}",
         "result": (f"{len(failures)} failed" if failures else "passed") + (f", {skipped} skipped" if skipped else ""),
         "seed": seed,
         "failures": "; ".join(failures) or "-",

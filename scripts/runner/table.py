@@ -19,6 +19,7 @@ class Stage:
 
     name: str
     make: str = ""
+    nightly: str = ""
     jobs: int = 1
     gate: bool = False
     in_memory: bool = False
