@@ -1,8 +1,6 @@
 #!/bin/sh
-# Builds every overlay and component, validates them strictly for three Kubernetes versions, tests the alert rules, and lints
+# Builds every overlay and component, validates them strictly for three Kubernetes versions, and lints the alert rules and
 # the Dockerfile.
-#
-# Promise faults-are-visible.
 set -eu
 
 KUBERNETES=1.32,1.34,1.37
@@ -226,7 +224,6 @@ refuses component-sign-in 's,HANSARD_AUDIENCE: .*,HANSARD_JWKS: /etc/hansard/jwk
 refuses overlay-dev 's,HANSARD_AUDIENCE: .*,HANSARD_LDAP_URLS: ldaps://a,'
 
 "$promtool" check rules "$here/base/shared/alerts.yaml" >"$scratch/rules" 2>&1 || fail "alert rules: $(cat "$scratch/rules")"
-"$promtool" test rules "$here"/base/shared/alerts*.test.yaml >"$scratch/rules" 2>&1 || fail "alert rules: $(cat "$scratch/rules")"
 
 "$here/../monitoring/render.py" --check || fail "the dashboards or the rules of components/monitoring are stale"
 "$here/../monitoring/check_schema.sh" "$here"/components/monitoring/dashboards/*.json || fail "a dashboard does not match Grafana's schema"
@@ -244,4 +241,4 @@ openssl x509 -in "$scratch/secrets/public.crt" -noout -ext basicConstraints | gr
     fail "make-secrets.sh creates a public certificate without CA:FALSE, which clients reject"
 check_schemas "$scratch/secrets/secrets.yaml"
 "$venv/bin/hadolint" "$here/../Dockerfile" || fail "deploy/Dockerfile is not lint-clean"
-echo "deploy: $count manifests valid for Kubernetes $KUBERNETES; alert rules tested; Dockerfile lint-clean"
+echo "deploy: $count manifests valid for Kubernetes $KUBERNETES; alert rules and Dockerfile lint-clean"

@@ -1,5 +1,6 @@
 // Tests the client. `npm test` runs everything, `npm test lint` the static checks, `npm test unit` one folder, and
 // `npm test browser passkey` the tests with that word in their name. ONLY_TEST selects one test by its full name.
+// SKIP_TESTS leaves out the tests and groups with those words in their name.
 import { spawnSync } from 'node:child_process';
 import { mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
 import { rm } from 'node:fs/promises';
@@ -103,6 +104,7 @@ if (tests.length) {
     files,
     concurrency: 2,
     testNamePatterns: pattern && [pattern, 'no page reported an error'],
+    testSkipPatterns: process.env.SKIP_TESTS,
   })) {
     if (type === 'test:dequeue') started(data.name);
     else if (type === 'test:pass' || type === 'test:fail') reportResult(data);

@@ -67,7 +67,9 @@ describe('in the browser', () => {
       accounts(world);
       signIn(world);
       accessibility(world);
-      for (const declare of Object.values(features).flatMap(Object.values)) declare(world);
+      describe('feature tests', () => {
+        for (const declare of Object.values(features).flatMap(Object.values)) declare(world);
+      });
       load(world);
     });
   });
