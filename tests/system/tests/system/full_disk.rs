@@ -17,7 +17,7 @@ use crate::{
 
 /// Starts a cluster whose third node has its own 1 GiB disk. A node refuses messages below 512 MiB of free space. The
 /// disk is mounted in the cluster's own namespace, and disappears with the cluster. Returns `None` if only root may
-/// mount on this machine; `make faults` then covers the case.
+/// mount on this machine. CI runs as root, so it always runs the test.
 fn cluster_with_a_small_disk() -> Option<(Cluster, PathBuf)> {
     let root = rustix::process::geteuid().is_root();
     let unshare_flags: &[&str] = if root { &["--mount"] } else { &["--user", "--map-root-user", "--mount"] };
