@@ -91,9 +91,10 @@ from_conda() { # packages
 # Unpacks Debian packages, because installing them would start servers.
 from_debian() { # packages
     mkdir .packages
-    # If the download fails, the package lists may be stale, so update them and retry.
-    (cd .packages && { apt-get --quiet=2 download "$@" >/dev/null 2>errors || { apt-get --quiet=2 update && apt-get --quiet=2 download "$@" >/dev/null 2>errors; }; }) || {
+    (cd .packages && apt-get --quiet=2 download "$@" >/dev/null 2>errors) || {
         cat .packages/errors >&2
+        # The package lists may be stale, so update them for the second attempt.
+        apt-get --quiet=2 update >&2
         return 1
     }
     for package in .packages/*.deb; do dpkg-deb --extract "$package" .; done
@@ -121,7 +122,7 @@ with_missing() { # packages
 scanners() {
     # Name the packages even if they are installed, and add their missing dependencies, such as libclamav.
     # shellcheck disable=SC2046
-    from_debian $(with_missing clamav-daemon c-icap libc-icap-mod-virus-scan | grep -vE '^(clamav|clamav-base|clamav-freshclam|logrotate|libpopt0)$')
+    from_debian $(with_missing clamav-daemon c-icap libc-icap-mod-virus-scan | grep -vE '^(clamav|clamav-base|clamav-freshclam|logrotate|libpopt0)$') || return
     # Move the libraries to one folder that has the same name on all architectures.
     mv usr/lib/*-linux-gnu usr/lib/machine
     if [ -d lib ]; then mv lib/*-linux-gnu/* usr/lib/machine/; fi
@@ -178,6 +179,11 @@ fetch() { # tool: downloads it into the current folder
     esac
 }
 
+# `set -e` has no effect here, because the caller tests the result.
+attempt() { # tool, folder
+    rm -rf "$2" && mkdir "$2" && (cd "$2" && fetch "$1") && touch "$2/complete"
+}
+
 get() { # tool: prints its folder
     folder=$(folder_of "$1")
     if [ "$1" = web ]; then
@@ -186,13 +192,7 @@ get() { # tool: prints its folder
         mkdir -p "$tools"
         (
             flock 9
-            [ ! -f "$folder/complete" ] || exit 0
-            rm -rf "$folder"
-            mkdir "$folder"
-            cd "$folder"
-            # `set -e` has no effect on the left of `||`.
-            fetch "$1" || exit 1
-            touch complete
+            [ -f "$folder/complete" ] || attempt "$1" "$folder" || attempt "$1" "$folder"
         ) 9>"$tools/$1.lock" || {
             echo "tools.sh: failed to download $1; the first use needs network access" >&2
             exit 1
