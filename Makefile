@@ -26,7 +26,7 @@ deps-test: ## Install test dependencies, so that `make test-all` needs neither r
 	@scripts/tools.sh all >/dev/null
 	@for sdk in $(SDKS); do sdk/$$sdk/run.sh installed; done
 
-deps-faults: ## Install the dependencies of `make faults`
+deps-faults: ## Install the dependencies of the fault, chaos and Kubernetes tests
 	@scripts/deps.sh build test faults
 
 build: deps ## Build target/release/hansard for local use
@@ -46,7 +46,7 @@ test: $(if $(WITH),deps-test) ## Run the unit tests, a few simulation seeds and 
 test-all: deps-test ## Run `make test` and the tests with browsers, SDKs, other servers and larger clusters
 	@$(ENV) && exec scripts/suites.py make test test-all
 
-faults: deps-faults deps-test ## Run the fault tests of CI (needs root)
+faults: deps-faults deps-test ## Run the fault and compatibility tests of CI
 	@$(ENV) && exec scripts/suites.py make faults
 
 nightly: deps-faults deps-test ## Run a failed nightly part, or else the oldest, and record the result in tests/nightly.tsv | PART=name or all, SEED=number

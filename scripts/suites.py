@@ -133,8 +133,6 @@ def main() -> int:
         os.environ.pop(name, None)
     match sys.argv[1:]:
         case ["make", *targets] if targets and set(targets) <= {stage.make for stage in stages if stage.make}:
-            if "faults" in targets and os.geteuid():
-                sys.exit("The fault suites need root for network namespaces, mounts and control groups.")
             names = [stage.name for stage in stages if stage.make in targets]
             results = build_and_run(plan_for(names, stages, suites), suites)
         case ["skips", *targets]:
