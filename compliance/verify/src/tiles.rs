@@ -64,7 +64,11 @@ fn check_log(log: &Path, known: &TrustedState, report: &mut Report) -> Result<Or
     let mut add_finding =
         |place: &str, what: &str| report.findings.push(format!("shard {}, {place}: {what}", origin.shard));
     let counts = |key: &&Verifier| (!known.history.has_keys() || known.history.knows(key)) && note.is_signed_by(key);
-    let signed = keys.iter().filter(counts).count();
+    let signers: Vec<_> = keys.iter().filter(counts).collect();
+    if !known.history.has_keys() {
+        report.unverified_keys.extend(signers.iter().map(ToString::to_string));
+    }
+    let signed = signers.len();
     if signed <= keys.len() / 2 {
         let with = if known.history.has_keys() { " with trusted keys" } else { "" };
         add_finding(

@@ -179,6 +179,18 @@ async fn witness_and_watcher_verify_new_checkpoints_against_stored_ones() {
     rounds();
     let verified = verify(&witness, &[&state]);
     assert!(verified.status.success(), "{}", output_text(&verified));
+
+    // The keys in the folder prove nothing, because a forger could replace them.
+    let report = |flags: &[&str]| {
+        let output =
+            hansard().args(["audit", "verify", "--output", "json"]).arg(&witness).args(flags).output().unwrap();
+        let report: Value = serde_json::from_slice(&output.stdout).unwrap();
+        (output.status.code(), report["unverifiedKeys"].as_array().unwrap().is_empty())
+    };
+    assert_eq!(report(&["--strict"]), (Some(3), false));
+    assert_eq!(report(&[]), (Some(0), false));
+    assert_eq!(report(&["--strict", "--known", witness.to_str().unwrap()]), (Some(0), true));
+
     let export = folders.path().join("export");
     let mut command = worker(cluster, &["export", "--name", "after-witness"]);
     command.arg("--folder").arg(&export);
