@@ -125,6 +125,15 @@ fn check_log(log: &Path, known: &TrustedState, report: &mut Report) -> Result<Or
             before.size - size
         ));
     }
+    // The folder could omit keys, so assume at least as many voters as signed the known checkpoint.
+    let signed_before = known.history.signers(&origin).len();
+    if newest.is_some_and(|newest| newest.size < size) && signed <= signed_before / 2 {
+        report.unchecked.push(format!(
+            "shard {}: {signed_before} nodes signed the known checkpoint, but only {signed} signed the newer entries: \
+             they are forged, unless the shard has lost voters. To tell which, verify an export with the same --known",
+            origin.shard
+        ));
+    }
     let has_restore =
         report.findings.is_empty() && RecordCopy::of_witness(log)?.map_or(Ok(false), |copy| copy.has_restore())?;
     if has_restore {

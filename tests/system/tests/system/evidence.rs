@@ -175,6 +175,8 @@ async fn witness_and_watcher_verify_new_checkpoints_against_stored_ones() {
         succeeds(command)
     };
     assert!(rounds().contains("shards match the signed checkpoints"));
+    let earlier = folders.path().join("earlier.json");
+    std::fs::copy(&state, &earlier).unwrap();
     create_sample_room(cluster, "later");
     rounds();
     let verified = verify(&witness, &[&state]);
@@ -189,7 +191,8 @@ async fn witness_and_watcher_verify_new_checkpoints_against_stored_ones() {
     };
     assert_eq!(report(&["--strict"]), (Some(3), false));
     assert_eq!(report(&[]), (Some(0), false));
-    assert_eq!(report(&["--strict", "--known", witness.to_str().unwrap()]), (Some(0), true));
+    let trusted = ["--strict", "--known", earlier.to_str().unwrap()];
+    assert_eq!(report(&trusted), (Some(0), true));
 
     let export = folders.path().join("export");
     let mut command = worker(cluster, &["export", "--name", "after-witness"]);
@@ -198,7 +201,23 @@ async fn witness_and_watcher_verify_new_checkpoints_against_stored_ones() {
     let verified = verify(&export, &[&witness]);
     assert!(verified.status.success(), "{}", output_text(&verified));
 
-    let shard = std::fs::read_dir(&witness).unwrap().next().unwrap().unwrap().path().join("0".repeat(32));
+    // A forger who has one node's key lists only that key, so that it looks like a majority.
+    let logs = std::fs::read_dir(&witness).unwrap().next().unwrap().unwrap().path();
+    let mut originals = Vec::new();
+    for log in std::fs::read_dir(&logs).unwrap().map(|log| log.unwrap().path()).filter(|log| log.is_dir()) {
+        let [note, keys] = ["checkpoint", "keys"].map(|name| std::fs::read_to_string(log.join(name)).unwrap());
+        let signer = keys.lines().find(|key| note.contains(&format!(" {} ", key.split('+').next().unwrap()))).unwrap();
+        std::fs::write(log.join("keys"), format!("{signer}\n")).unwrap();
+        originals.push((log.join("keys"), keys));
+    }
+    assert_eq!(report(&trusted), (Some(3), true));
+    // A forced failover also leaves one signer, so only --strict fails.
+    assert_eq!(report(&trusted[1..]), (Some(0), true));
+    for (path, keys) in originals {
+        std::fs::write(path, keys).unwrap();
+    }
+
+    let shard = logs.join("0".repeat(32));
     let note = std::fs::read_to_string(shard.join("checkpoint")).unwrap();
     let size = note.lines().nth(1).unwrap();
 
