@@ -430,7 +430,7 @@ impl Auth {
     }
 
     /// Refuses a user who is deactivated, or who may not use this router, and records the refusal.
-    fn check_account(&self, holder: &Holder) -> Result<(), Status> {
+    pub(crate) fn check_account(&self, holder: &Holder) -> Result<(), Status> {
         let checked =
             holder.check_active().and_then(|()| match holder.zone() == Zone::Outside && self.zone != Zone::Dmz {
                 true => Err(status::from_refusal(Refusal::WrongZone)),

@@ -39,7 +39,7 @@ pub(super) async fn sign_in(
     own: &OwnPageRequest,
     (holder, operator): (&Holder, bool),
 ) -> Result<Response, Status> {
-    holder.check_active()?;
+    sign_in.identity.auth.check_account(holder)?;
     let factors = sign_in.identity.accounts().factors(holder, operator).await?;
     if let Some(cookie) = check(sign_in, own, (holder, operator), &factors).await? {
         return Ok(cookie_response(cookie));

@@ -72,6 +72,8 @@ async fn sponsor_invites_a_guest_who_answers_and_resets_their_password() {
     assert_eq!(accept(&Browser::new(), site, &secret, address, PASSWORD).code, 401, "the link works once");
     let mut guest = Caller { id: dana.clone(), router: dmz.router.clone(), token: browser.token(site).unwrap() };
     guest.say(&room, "the printer is on fire");
+    let password = json!({"name": address, "password": PASSWORD}).to_string();
+    assert_eq!(Browser::new().post(internal, "/v1/sign-in/password", &password).reason(), "WRONG_ZONE");
 
     // An engineer needs approval, which can include what the customer has already written.
     assert_eq!(sam.refusal("RoomService/InviteMember", json!({"room": room, "person": eve.id})), "CONTACT_NEEDED");
