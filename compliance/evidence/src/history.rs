@@ -59,7 +59,8 @@ pub enum Refused {
     /// The checkpoint is inconsistent with the saved checkpoint, so the history was rewritten.
     #[error(
         "the history of {log} was forked: its first {known} entries differ from those seen earlier. Keep your saved \
-         checkpoints as evidence, and ask the cluster's operators for an explanation"
+         checkpoints as evidence, and ask the cluster's operators for an explanation. If a forced failover lost \
+         entries, continue with a new folder or state file"
     )]
     Forked {
         log: String,

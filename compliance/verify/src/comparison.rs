@@ -1,7 +1,7 @@
 //! Compares a shard's exported audit log with the trusted checkpoints and copies, including those from before a restore
 //! or failover.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use anyhow::Result;
 use hansard_domain::restored::Statement;
@@ -22,6 +22,10 @@ pub(super) struct ExportedShard<'a> {
     pub(super) origin: Origin,
     /// This cluster, and the clusters that it was restored from.
     pub(super) clusters: &'a [ClusterId],
+    /// The ids that later restores gave this cluster.
+    pub(super) later_clusters: &'a BTreeSet<ClusterId>,
+    /// The time of the export's newest entry in any shard, in microseconds UTC.
+    pub(super) newest_us: Option<i64>,
     pub(super) signed: Option<Checkpoint>,
     pub(super) checked: &'a FileFindings,
     /// In a partial export: the leaf hashes of the selected entries, by index.
@@ -106,11 +110,26 @@ impl ExportedShard<'_> {
             Some(ending) => ExportedRecord { end: ending.size, root: Some(ending.root), ..cut },
             None if self.is_before_unseen_restore(copy.origin) => ExportedRecord { end: 0, root: None, ..cut },
             None if copy.origin == self.origin => current,
-            None => return Ok(()),
+            None => return self.compare_after_restore(copy, report),
         };
         let compared = copy.compare(&exported)?;
         report.findings.extend(compared.findings);
         report.unchecked.extend(compared.later);
+        Ok(())
+    }
+
+    /// Reports the entries that the user requires, but that were written after the cluster was restored.
+    fn compare_after_restore(&self, copy: &RecordCopy, report: &mut Report) -> Result<()> {
+        let Origin { cluster, shard } = copy.origin;
+        let Some(until_us) = self.until_us.filter(|_| self.later_clusters.contains(&cluster)) else { return Ok(()) };
+        // A restore can shorten the log, so only the time tells which entries are new.
+        let is_new = |header: &Header| self.newest_us < Some(header.time_us) && header.time_us <= until_us;
+        if let Some(missing) = copy.describe_missing(&|header| is_new(header) && (self.should_contain)(header))? {
+            report.findings.push(format!(
+                "shard {shard} is not complete up to --until: {missing}. The export was made before the cluster was \
+                 restored as {cluster}. Request a new export"
+            ));
+        }
         Ok(())
     }
 

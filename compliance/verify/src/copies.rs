@@ -172,6 +172,17 @@ impl RecordCopy {
         Ok(tree.root())
     }
 
+    /// Describes the entries that `is_missing` selects, unless they are all housekeeping.
+    pub(super) fn describe_missing(&self, is_missing: &dyn Fn(&Header) -> bool) -> Result<Option<String>> {
+        let mut missing = MissingEntries::default();
+        self.for_each_entry(&mut |header, _| {
+            if is_missing(header) {
+                missing.note(header);
+            }
+        })?;
+        Ok(missing.describe_tail())
+    }
+
     /// Finds where an export of the same audit log differs from this copy, and which entries it omits.
     pub(super) fn compare(&self, exported: &ExportedRecord<'_>) -> Result<Comparison> {
         let (mut tree, mut root, mut first_mismatch) = (Frontier::default(), None, None);

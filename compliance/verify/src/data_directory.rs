@@ -56,7 +56,7 @@ pub fn check<R: Rows>(cluster: ClusterId, shards: &BTreeMap<ShardId, R>, known: 
         }
         clusters.extend(verifier.restored.iter().map(|statement| statement.cluster));
     }
-    check_cluster_ids(&mut report, known, &clusters);
+    check_cluster_ids(&mut report, known, &clusters, &shards.keys().copied().collect());
     if known.history.has_keys() && known.history.checkpoints().next().is_none() {
         report.add_unchecked(ONLY_KEYS);
     }

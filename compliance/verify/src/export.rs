@@ -42,6 +42,8 @@ struct Export<'a> {
     cluster: ClusterId,
     /// This cluster, and the clusters that it was restored from.
     clusters: Vec<ClusterId>,
+    /// The ids that later restores gave this cluster, according to the trusted sources.
+    later_clusters: BTreeSet<ClusterId>,
     known: &'a TrustedState,
     ledger: Ledger,
     /// Whether the entries of `meta` match a checkpoint that enough trusted keys have signed. The keys that those
@@ -78,6 +80,7 @@ pub fn check(folder: &Path, known: &TrustedState, until_us: Option<i64>) -> Resu
         manifest,
         cluster,
         clusters: vec![cluster],
+        later_clusters: BTreeSet::new(),
         known,
         ledger: Ledger::default(),
         is_ledger_trusted: false,
@@ -89,6 +92,8 @@ pub fn check(folder: &Path, known: &TrustedState, until_us: Option<i64>) -> Resu
     let mut shards: Vec<ShardId> = read_to.keys().copied().collect();
     shards.sort_by_key(|shard| *shard != ShardId::META);
     let records = shards.iter().map(|shard| export.check_shard(*shard)).collect::<Result<Vec<_>>>()?;
+    let shard_ids = read_to.keys().copied().collect();
+    export.later_clusters = known.other_ids(&export.clusters, &shard_ids);
     for (shard, read) in shards.into_iter().zip(&records) {
         export.compare_with_trusted(shard, read.as_ref())?;
     }
@@ -97,7 +102,7 @@ pub fn check(folder: &Path, known: &TrustedState, until_us: Option<i64>) -> Resu
     }
     export.report_unknown_shards()?;
     export.report_failovers();
-    check_cluster_ids(&mut export.report, known, &export.clusters);
+    check_cluster_ids(&mut export.report, known, &export.clusters, &shard_ids);
     if until_us.is_some() && known.history.checkpoints().next().is_none() {
         export.report.unchecked.push("--until needs a witness folder, an export or a watcher's file".to_owned());
     }
@@ -286,6 +291,8 @@ impl Export<'_> {
         let exported = ExportedShard {
             origin: Origin { cluster: self.cluster, shard },
             clusters: &self.clusters,
+            later_clusters: &self.later_clusters,
+            newest_us: self.report.until_us,
             signed: *signed,
             checked,
             selected: (read.is_none() || !self.must_be_complete(shard)).then_some(&selected.leaves),

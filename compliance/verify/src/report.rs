@@ -146,7 +146,9 @@ impl Report {
             0 => String::new(),
             count => format!(". {count} entries are imported claims: {NOT_WITNESSED}"),
         };
-        let counted = format!("{entries} entries from {rooms} rooms in {shards} shards{until}{claims}");
+        // A witness folder does not count rooms.
+        let rooms = if *rooms == 0 { String::new() } else { format!(" from {rooms} rooms") };
+        let counted = format!("{entries} entries{rooms} in {shards} shards{until}{claims}");
         let losses = match self.possible_losses().as_slice() {
             [] => String::new(),
             all => format!(". Possible losses: {}", all.join("; ")),

@@ -17,6 +17,8 @@ const MAX_DEPTH: usize = 3;
 const ADVICE: &str = "run the witness again with a new directory, and compare the two";
 const DIFFERENT: &str = "these entries differ from those signed earlier: the history was rewritten, unless a forced \
      failover has lost the known entries. To tell which, verify an export with the same --known";
+const DIFFERENT_FROM_LATER: &str = "these entries differ from the longer history in --known: the history was rewritten, \
+     unless a forced failover has lost some of them. To tell which, verify an export with this folder as --known";
 
 /// Verifies all logs in a directory. Returns `None` if it has no logs.
 pub fn check(path: &Path, known: &TrustedState) -> Result<Option<Report>> {
@@ -28,9 +30,10 @@ pub fn check(path: &Path, known: &TrustedState) -> Result<Option<Report>> {
     let mut report = Report::default();
     let origins = logs.iter().map(|log| check_log(log, known, &mut report)).collect::<Result<Vec<_>>>()?;
     // After a restore, a shard has one log for each cluster id.
-    report.shards = origins.iter().map(|origin| origin.shard).collect::<BTreeSet<_>>().len();
+    let shards: BTreeSet<_> = origins.iter().map(|origin| origin.shard).collect();
+    report.shards = shards.len();
     let clusters: Vec<_> = origins.iter().map(|origin| origin.cluster).collect();
-    check_cluster_ids(&mut report, known, &clusters);
+    check_cluster_ids(&mut report, known, &clusters, &shards);
     Ok(Some(report))
 }
 
@@ -74,8 +77,10 @@ fn check_log(log: &Path, known: &TrustedState, report: &mut Report) -> Result<Or
         add_finding(
             "the checkpoint",
             &format!(
-                "only {signed} of {} nodes have signed it{with}: it is forged, or the keys have changed",
-                keys.len()
+                "only {signed} of {} nodes have signed it{with}: it is forged, or the keys have changed. Pass the \
+                 keys of cluster {} with --known",
+                keys.len(),
+                origin.cluster
             ),
         );
     }
@@ -118,12 +123,7 @@ fn check_log(log: &Path, known: &TrustedState, report: &mut Report) -> Result<Or
         );
     }
     if let Some(before) = newest.filter(|newest| newest.size > size) {
-        let what = "this copy is outdated or truncated";
-        report.unchecked.push(format!(
-            "shard {}: {size} entries, {} fewer than in --known: {what}",
-            origin.shard,
-            before.size - size
-        ));
+        check_shorter(&checkpoint, &before, known, report)?;
     }
     // The folder could omit keys, so assume at least as many voters as signed the known checkpoint.
     let signed_before = known.history.signers(&origin).len();
@@ -149,6 +149,23 @@ fn check_log(log: &Path, known: &TrustedState, report: &mut Report) -> Result<Or
     report.entries += size;
     report.details.push(format!("shard {}: {size} entries, signed by {signed} of {} nodes", origin.shard, keys.len()));
     Ok(origin)
+}
+
+/// Reports a log that is shorter than the trusted checkpoint `before`, and compares it with the longer trusted copies.
+fn check_shorter(log: &Checkpoint, before: &Checkpoint, known: &TrustedState, report: &mut Report) -> Result<()> {
+    let Checkpoint { origin, size, root } = *log;
+    let (shard, missing) = (origin.shard, before.size - size);
+    for copy in known.copies.iter().filter(|copy| copy.origin == origin && copy.size > size) {
+        if size > 0 && copy.root_at(size)? != root {
+            // A witness has no content, so it cannot show whether a failover has lost these very entries.
+            let list = if copy.has_restore()? { &mut report.unchecked } else { &mut report.findings };
+            list.push(format!("shard {shard}, entries 0 to {}: {DIFFERENT_FROM_LATER}", size - 1));
+            return Ok(());
+        }
+    }
+    let what = "this copy is outdated or truncated";
+    report.unchecked.push(format!("shard {shard}: {size} entries, {missing} fewer than in --known: {what}"));
+    Ok(())
 }
 
 /// Returns the position of the first leaf that is not the hash of its entry.

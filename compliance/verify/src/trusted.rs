@@ -1,6 +1,6 @@
 //! Reads the trusted sources given with `--known`: earlier checkpoints, keys, and copies of audit logs.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
 use std::io::{BufRead, BufReader};
 use std::path::{Path, PathBuf};
@@ -53,6 +53,14 @@ impl TrustedState {
         known
     }
 
+    /// Returns the ids that a cluster with these shards had before or after a restore, except for those in `clusters`.
+    pub(super) fn other_ids(&self, clusters: &[ClusterId], shards: &BTreeSet<ShardId>) -> BTreeSet<ClusterId> {
+        // Unrelated clusters have only the id of `meta` in common.
+        let is_related = |log: &Origin| log.shard != ShardId::META && shards.contains(&log.shard);
+        let logs = self.checkpoints.iter().map(|known| known.origin).filter(is_related);
+        logs.map(|log| log.cluster).filter(|cluster| !clusters.contains(cluster)).collect()
+    }
+
     /// Whether a checkpoint came with a signature by the node called `name`.
     pub(super) fn is_signed_by(&self, checkpoint: &Checkpoint, name: &str) -> bool {
         self.signers.iter().any(|(signed, by)| signed == checkpoint && by == name)
@@ -80,9 +88,14 @@ impl TrustedState {
     }
 }
 
-/// Reports a finding if all trusted checkpoints belong to other clusters, since the user would wrongly assume that they
-/// prove something. `clusters` lists this cluster and the clusters it was restored from.
-pub(super) fn check_cluster_ids(report: &mut Report, known: &TrustedState, clusters: &[ClusterId]) {
+/// Reports trusted checkpoints that have other cluster ids, since the user would wrongly assume that they prove
+/// something. `clusters` lists this cluster and the clusters it was restored from.
+pub(super) fn check_cluster_ids(
+    report: &mut Report,
+    known: &TrustedState,
+    clusters: &[ClusterId],
+    shards: &BTreeSet<ShardId>,
+) {
     let mut others = known.history.checkpoints().map(|known| known.origin.cluster);
     let first = others.next();
     if let Some(other) =
@@ -93,6 +106,12 @@ pub(super) fn check_cluster_ids(report: &mut Report, known: &TrustedState, clust
         report.findings.push(format!(
             "the known checkpoints are from cluster {other}, but this is cluster {}: {advice}",
             clusters[0]
+        ));
+        return;
+    }
+    for other in known.other_ids(clusters, shards) {
+        report.unchecked.push(format!(
+            "the cluster was restored, and --known also has entries under its id {other}, which this copy lacks"
         ));
     }
 }
