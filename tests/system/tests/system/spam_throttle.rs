@@ -13,7 +13,7 @@ use hansard_proto::v1::Visibility;
 use serde_json::Value;
 
 use crate::caller::{Caller, text};
-use crate::harness::{Browser, Cluster, ExtraRouter, eventually, metric, shared};
+use crate::harness::{Browser, Cluster, ExtraRouter, eventually, metric};
 
 /// A typical phishing message.
 const LINK: &str = "Is this you in the picture? https://pictures.example/view?for=";
@@ -169,7 +169,8 @@ async fn same_file_under_different_names_reaches_at_most_20_dms() {
 // and operators can identify the user.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn browser_flood_is_slowed_and_reported_to_operators() {
-    let cluster = shared();
+    // Other tests can write so much to the shared cluster that its counts are only estimates.
+    let cluster = &Cluster::start(&["--nodes", "3", "--routers", "2"]);
     let slow = ExtraRouter::start(cluster, &["--messages-per-second", "1"]);
     let (browser, site) = (Browser::new(), &slow.router.url);
     assert_eq!(browser.post(site, "/v1/sign-in/demo", r#"{"name":"carol"}"#).code, 204);
