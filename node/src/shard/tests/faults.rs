@@ -76,9 +76,11 @@ async fn partitioned_leader_stops_serving_and_is_replaced() {
     let new = cluster.leader_except(partitioned).await;
     assert_eq!(seq(cluster.nodes[new].shard().submit(message(50, "on we go")).await.expect("an outcome")), 2);
     cluster.net.heal(&cluster.nodes[partitioned].info.address);
-    let status = cluster.settled().await;
-    assert_eq!(status.record.size, 2);
-    assert_ne!(old.leadership().borrow().leader, Some(cluster.nodes[partitioned].info.id));
+    // Wait for the step-down itself, because the node may win a later election once it has caught up.
+    let id = cluster.nodes[partitioned].info.id;
+    let follows = old.wait_leadership(TIMEOUT, |now| now.leader.is_some_and(|leader| leader != id)).await;
+    assert!(follows.is_ok(), "the old leader follows another node");
+    assert_eq!(cluster.settled().await.record.size, 2);
 }
 
 // Promise reads-are-fresh.
