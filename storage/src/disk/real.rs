@@ -96,19 +96,23 @@ impl DiskFile for RealFile {
     }
 }
 
-struct RealLock {
-    /// The kernel releases the lock when the descriptor is closed.
-    _file: File,
-}
+struct RealLock(File);
 
 impl DiskLock for RealLock {}
+
+impl Drop for RealLock {
+    fn drop(&mut self) {
+        // Closing the file is not enough, because a starting child process shares it until the child executes.
+        let _ = self.0.unlock();
+    }
+}
 
 impl Disk for RealDisk {
     fn lock(&self, name: &str) -> io::Result<Option<Box<dyn DiskLock>>> {
         create_private_dir(&self.root)?;
         let file = self.create_options()?.truncate(false).open(self.path(name))?;
         match file.try_lock() {
-            Ok(()) => Ok(Some(Box::new(RealLock { _file: file }))),
+            Ok(()) => Ok(Some(Box::new(RealLock(file)))),
             Err(TryLockError::WouldBlock) => Ok(None),
             Err(TryLockError::Error(error)) => Err(error),
         }
@@ -205,5 +209,19 @@ mod tests {
         };
         assert!(open_with_retry(full).is_err());
         assert_eq!(tries, 1);
+    }
+
+    #[test]
+    fn lock_is_released_while_a_copy_of_its_descriptor_is_open() {
+        let dir = tempfile::tempdir().unwrap();
+        let path = dir.path().join("lock");
+        let file = File::create(&path).unwrap();
+        file.try_lock().unwrap();
+        let _inherited = file.try_clone().unwrap();
+        let lock = RealLock(file);
+        let other = File::open(&path).unwrap();
+        assert!(matches!(other.try_lock(), Err(TryLockError::WouldBlock)));
+        drop(lock);
+        other.try_lock().unwrap();
     }
 }
