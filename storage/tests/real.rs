@@ -67,7 +67,13 @@ fn existing_directory_and_its_files_become_private() {
     assert_eq!(mode(dir.path()), 0o700);
     for entry in std::fs::read_dir(dir.path()).unwrap().chain(std::fs::read_dir(dir.path().join("log")).unwrap()) {
         let path = entry.unwrap().path();
-        assert_eq!(mode(&path), if path.is_dir() { 0o700 } else { 0o600 }, "{}", path.display());
+        let metadata = match std::fs::metadata(&path) {
+            // The log prepares segments in the background, and may have renamed one since it was listed.
+            Err(error) if error.kind() == std::io::ErrorKind::NotFound => continue,
+            result => result.unwrap(),
+        };
+        let expected = if metadata.is_dir() { 0o700 } else { 0o600 };
+        assert_eq!(metadata.permissions().mode() & 0o777, expected, "{}", path.display());
     }
 }
 
